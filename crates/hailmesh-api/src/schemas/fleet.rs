@@ -22,7 +22,7 @@ pub struct CarJson {
     pub position_age_ms: Option<u64>,
     /// The ids of its open rides and requests.
     pub open_rides: Vec<String>,
-    /// Its offer, published or not; null if the car has failed.
+    /// The car's offer, published or not; null if the car has failed.
     pub offer: Option<ProfileJson>,
 }
 
@@ -73,7 +73,7 @@ pub struct TakenPositionsJson {
 /// A fix that does not count.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct RefusedFixJson {
-    /// Its place in `items`, from 0.
+    /// The item's place in `items`, from 0.
     pub index: u64,
     /// The car that it names, if it names one.
     pub car: Option<String>,

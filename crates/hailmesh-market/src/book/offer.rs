@@ -39,7 +39,7 @@ pub trait Offer: Body + Sized + 'static {
 
     /// The book's index of offers of this side.
     fn side(book: &OfferBook) -> &SideIndex;
-    /// The same index, to change it.
+    /// The book's index of offers of this side, to change it.
     fn side_mut(book: &mut OfferBook) -> &mut SideIndex;
     /// The book's entry with this id, if it is of this side.
     fn booked(book: &OfferBook, entry: EntryId) -> Option<&Booked<Self>>;

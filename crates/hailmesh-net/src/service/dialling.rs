@@ -10,7 +10,7 @@ use crate::address::{self, Scope};
 use crate::event::Event;
 use crate::platform::WEB_ONLY;
 
-/// Least time between two requests for more peers.
+/// Minimum time between two requests for more peers.
 pub(super) const PEER_REQUEST_INTERVAL: Duration = Duration::from_secs(10);
 
 impl EventLoop {

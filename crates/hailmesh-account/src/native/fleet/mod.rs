@@ -69,7 +69,7 @@ pub struct Car {
     in_service: AtomicBool,
     /// Whether it has been in service, and so may have rides.
     has_run: AtomicBool,
-    /// Its account, or why it does not run.
+    /// The car's account, or why the car does not run.
     running: Mutex<Result<Account, String>>,
     /// Held while the car is started, changed or retired.
     changing: tokio::sync::Mutex<()>,

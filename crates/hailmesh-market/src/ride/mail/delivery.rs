@@ -82,7 +82,7 @@ impl Rides {
                 && (agreement.open_claim().is_some() || self.outbox.holds_row_of(agreement.slot()))
     }
 
-    /// Those rides, the newest first.
+    /// The rides whose mail is fetched, the newest first.
     fn rides_with_mail(&self, period: Duration, context: &Context) -> Vec<&Agreement> {
         let mut rides: Vec<&Agreement> = self
             .agreements

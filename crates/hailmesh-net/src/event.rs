@@ -235,7 +235,7 @@ pub enum Event {
     Origin {
         /// The peer.
         peer: PeerKey,
-        /// The same for all peers at that address behind that relay.
+        /// A name that all peers at one address behind one relay share.
         pseudonym: PeerKey,
     },
     /// A peer has left a topic.

@@ -113,7 +113,7 @@ pub struct RideView {
 pub struct Disputed {
     /// The side that disputes.
     pub by: Role,
-    /// That side's words.
+    /// The words of the side that disputes.
     pub text: String,
     /// What the words mean, if a node has written them; none for a person's own.
     pub reason: Option<Reason>,

@@ -10,7 +10,7 @@ const VERDICT_TIMEOUT: Duration = Duration::from_secs(30);
 /// Further offers are forwarded.
 const WAITING_MAX: usize = 4_096;
 
-/// Those that wait for their verdict.
+/// The messages that wait for their verdict.
 #[derive(Default)]
 pub(crate) struct Echoes(HashMap<MessageId, Instant>);
 

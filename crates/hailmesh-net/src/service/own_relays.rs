@@ -25,7 +25,7 @@ enum Precedence {
     Named,
     /// The other side of a ride looks for this node there.
     Offered,
-    /// It looks there if it knows no address that works.
+    /// The other side of a ride looks there if it knows no address that works.
     Meeting,
     None,
 }

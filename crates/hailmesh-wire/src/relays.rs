@@ -33,6 +33,31 @@ pub struct RelayNeeds {
     pub stays_at_bootstrap: bool,
 }
 
+/// Why a node keeps a relay whatever the order of its area; the strongest reason first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Precedence {
+    /// The other side of a ride looks for this node there.
+    Offered,
+    /// The other side of a ride looks there if it knows no address that works.
+    Meeting,
+    /// The order of the area decides.
+    None,
+}
+
+impl RelayNeeds {
+    /// The precedence of a relay. It is *offered* if the node names it to others at present.
+    #[must_use]
+    pub fn precedence(&self, relay: &PeerKey, is_offered: bool) -> Precedence {
+        if is_offered && !self.meeting.is_empty() {
+            Precedence::Offered
+        } else if self.meeting.contains(relay) {
+            Precedence::Meeting
+        } else {
+            Precedence::None
+        }
+    }
+}
+
 /// An order of all relays.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct RelayOrder(u64);

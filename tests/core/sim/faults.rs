@@ -11,7 +11,7 @@ use std::io::Write as _;
 
 use hailmesh_market::seeded_bug::ServiceBug;
 use hailmesh_sim::city::{
-    Failure, Losses, SeededBug, Tally, TownTally, Trial, Violation, measure_towns, trials,
+    Failure, Losses, Run, SeededBug, Tally, TownTally, Trial, Violation, measure_towns, trials,
 };
 
 /// Seeds of a full run.
@@ -126,6 +126,28 @@ fn frozen_nodes_change_what_happens_and_break_no_promise() {
             [0.0, 1.0].map(|share| Trial::of(seed).with_freezing(share).run().expect("sound settings"));
         assert!(awake != frozen && frozen.violations.is_empty(), "seed {seed}: {:?}", frozen.violations);
     }
+}
+
+/// Each phone keeps two relays and each letter is stored twice, so six relays hold together what two hold.
+#[test]
+fn six_relays_share_the_phones_and_the_letters_of_a_town_and_no_promise_breaks() {
+    let totals = |count| {
+        let (mut reservations, mut letters) = (0, vec![0; usize::from(count)]);
+        for seed in 0..4 {
+            let trial = Trial::in_town(seed).with_relays(count);
+            let Run { violations, relays, .. } = trial.run().expect("sound settings");
+            let failure = Failure { trial, violations };
+            assert!(!failure.breaks_promise(), "{failure}");
+            reservations += relays.iter().map(|relay| relay.reservations).sum::<usize>();
+            letters.iter_mut().zip(relays).for_each(|(sum, relay)| *sum += relay.letters);
+        }
+        (reservations, letters)
+    };
+    let [(of_two, at_two), (of_six, at_six)] = [2, 6].map(totals);
+    // A few riders more or fewer may still have the app open.
+    assert!(of_two.abs_diff(of_six) < of_two / 10, "{of_six} reservations for {of_two}");
+    let is_shared = at_six.iter().filter(|letters| **letters > 0).count() > 2;
+    assert!(is_shared && at_six.iter().sum::<usize>() < 3 * at_two[0], "{at_six:?} for {at_two:?}");
 }
 
 /// A person is bound twice, by statements or by what the node told.

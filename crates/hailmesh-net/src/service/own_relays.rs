@@ -18,18 +18,6 @@ const GUEST_TIME: Duration = Duration::from_secs(10);
 /// How long a car keeps a reservation that its offers no longer name: until the last one that does has expired.
 const OLD_OFFER_TIME: Duration = Duration::from_secs(120);
 
-/// What comes before the order of the area; the strongest reason first.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-enum Precedence {
-    /// A desk's own relay.
-    Named,
-    /// The other side of a ride looks for this node there.
-    Offered,
-    /// The other side of a ride looks there if it knows no address that works.
-    Meeting,
-    None,
-}
-
 impl EventLoop {
     /// Chooses the relays anew. The area comes from a topic, so it tells no more than the node has published.
     pub(super) fn choose_relays(&mut self, now: Instant) {
@@ -41,15 +29,7 @@ impl EventLoop {
         let named: Vec<_> =
             known.filter(|peer| needs.stays_at_bootstrap && self.discovery.is_named(peer)).collect();
         let precedence = |peer: &PeerId, key: &PeerKey| {
-            if named.contains(peer) {
-                Precedence::Named
-            } else if !needs.meeting.is_empty() && offered.contains(peer) {
-                Precedence::Offered
-            } else if needs.meeting.contains(key) {
-                Precedence::Meeting
-            } else {
-                Precedence::None
-            }
+            (!named.contains(peer), needs.precedence(key, offered.contains(peer)))
         };
         let is_connected = |peer: &PeerId| self.peers.contains_key(peer);
         let choice = &mut self.discovery.choice;
@@ -79,9 +59,11 @@ impl EventLoop {
     /// Disconnects from the relays that have no use left. Only that frees a reservation and ends the gossip, so a
     /// node that still has mail there comes back as a guest.
     pub(super) fn leave_relays(&mut self, now: Instant) {
+        if self.reservations.unchosen.is_empty() {
+            return;
+        }
         let links = self.peers.values().flat_map(|state| state.links.values());
-        for (_, relay) in links.filter(|_| !self.reservations.unchosen.is_empty()).filter_map(address::relay)
-        {
+        for (_, relay) in links.filter_map(address::relay) {
             self.discovery.choice.relays.entry(relay).and_modify(|relay| relay.keep_until(now + GUEST_TIME));
         }
         for peer in &self.reservations.unchosen {

@@ -7,6 +7,7 @@ mod frames;
 mod gossip;
 mod next_ride;
 pub(super) mod open;
+mod own_relays;
 mod relay;
 mod results;
 mod sample;
@@ -25,6 +26,8 @@ use hashbrown::HashMap;
 use self::count::delays_of;
 use self::fault_log::FaultLog;
 use self::frames::Exchange;
+use self::own_relays::OwnRelays;
+pub use self::relay::RelayLoad;
 use self::relay::Relays;
 use self::sample::SAMPLE_INTERVAL_MS;
 use self::service::ServiceLog;
@@ -32,7 +35,7 @@ use self::workers::{Worker, run_window};
 use super::crowd::{CONNECTION_BYTES, Line};
 use super::driver::DriverPerson;
 use super::fault::FaultCounts;
-use super::host::{Arrival, Host, Outgoing, OutgoingKind, Person, RELAY_HOST};
+use super::host::{Arrival, Host, Outgoing, OutgoingKind, Person};
 use super::hostile::Hostile;
 use super::settings::{Options, RunError, Settings};
 use super::shard::{Broadcast, Shard, Window};
@@ -79,6 +82,8 @@ pub struct Run {
     pub fault_counts: FaultCounts,
     /// What journals say about agreements at the end; nothing without a plan of faults.
     pub settled: Settled,
+    /// What each relay holds at the end.
+    pub relays: Vec<RelayLoad>,
 }
 
 /// Runs a fleet of nodes through a scenario.
@@ -197,6 +202,7 @@ struct Engine {
     /// In runs with the checks of service.
     service: Option<Box<ServiceLog>>,
     relays: Relays,
+    own_relays: HashMap<u32, OwnRelays, HashKey>,
     /// The line of a crowd: from its phones, and to them.
     lines: [Line; 2],
 }
@@ -234,6 +240,7 @@ impl Engine {
             service: shared.options.checks_service.then(Box::default),
             lines: Default::default(),
             relays: Relays::new(&shared),
+            own_relays: HashMap::default(),
             shared,
         }
     }
@@ -318,6 +325,7 @@ impl Engine {
             OutgoingKind::Moved(_) => (14, 0),
             OutgoingKind::Hint(_, addresses) => (15, addresses.len()),
             OutgoingKind::SeeksFarCars => (16, 0),
+            OutgoingKind::NeedsRelays(needs) => (17, needs.mail.len()),
             // These only tell the checker something. Nothing happens.
             OutgoingKind::Defended(_)
             | OutgoingKind::OnBoard(_)
@@ -346,16 +354,18 @@ impl Engine {
                 self.identities.insert(peer, from);
                 self.peers.insert(from, peer);
                 if self.shared.has_relay(from) && from < self.shared.first_external() {
-                    for peer in self.relays.keys() {
-                        self.deliver(shards, soon, from, Arrival::Connected { peer, host: RELAY_HOST });
-                    }
+                    self.connect_to_relays(shards, at_ms, from);
                 }
             }
             OutgoingKind::Down => {
                 self.down.insert(from);
+                self.own_relays.remove(&from);
                 self.gone(shards, at_ms, from);
             }
-            OutgoingKind::Joined(topic) => self.joined(shards, at_ms, from, topic),
+            OutgoingKind::Joined(topic) => {
+                self.note_home(shards, at_ms, from, &topic);
+                self.joined(shards, at_ms, from, topic);
+            }
             OutgoingKind::Left(topic) => {
                 if let Some(list) = self.listeners.get_mut(&topic)
                     && let Ok(place) = list.binary_search(&from)
@@ -363,7 +373,11 @@ impl Engine {
                     list.remove(place);
                 }
             }
-            OutgoingKind::Publish { topic, bytes } => self.publish(at_ms, from, topic, &bytes),
+            OutgoingKind::Publish { topic, bytes } => {
+                self.note_home(shards, at_ms, from, &topic);
+                self.publish(at_ms, from, topic, &bytes);
+            }
+            OutgoingKind::NeedsRelays(needs) => self.need_relays(shards, at_ms, from, needs),
             OutgoingKind::Send { to, run, ask, frame } => {
                 self.send(shards, at_ms, Exchange { asker: from, run, ask, peer: to }, frame)
             }
@@ -454,7 +468,9 @@ impl Engine {
         let (least, most) = self.shared.settings.latency_ms;
         let mut draws = self.draws(from, to);
         // QUIC takes one round trip. A circuit takes one for the relay, and one for its own handshake.
-        let crossings = if self.shared.options.is_relayed { 4 } else { 2 };
+        // A guest first connects to that relay, over one link of the two.
+        let crossings =
+            if self.shared.options.is_relayed { 4 + u32::from(self.visits_relay(from, to)) } else { 2 };
         let trip: u64 = (0..crossings).map(|_| u64::from(draws.between(least, most))).sum();
         let (here, there) = (self.peer(from), self.peer(to));
         let connected_ms = at_ms + trip + there_ms.max(back_ms);
@@ -477,6 +493,7 @@ impl Engine {
 
     fn finish(mut self, shards: Vec<Shard>) -> Run {
         let (settled, fault_counts) = self.settle(&shards);
+        let relays = self.relays.loads(|relay| self.reservations(relay));
         let (mut events, mut empty_m, mut full_m, mut node_ms) = (0, 0, 0, 0);
         (self.traffic.messages, self.traffic.bytes) = self.traffic_of(&shards);
         (self.traffic.delivery_p50_ms, self.traffic.delivery_p99_ms) = delays_of(&shards);
@@ -539,6 +556,7 @@ impl Engine {
         };
         Run {
             outcome,
+            relays,
             agreements: self.checker.bookings.firm(),
             exposures: self.exposures,
             tallies: self.checker.attacks.tallies(),

@@ -12,6 +12,7 @@ use hailmesh_market::{
     RideView, Role, Update,
 };
 use hailmesh_types::{AgreementId, PeerKey, PublicKey, StatementId};
+use hailmesh_wire::relays::{CHOSEN_RELAYS, RelayNeeds};
 use hailmesh_wire::{Heard, RideState, Topic};
 
 use super::clock::Clock;
@@ -108,6 +109,8 @@ pub(super) enum OutgoingKind {
     },
     /// Wants a peer in every cell that has cars.
     SeeksFarCars,
+    /// What its rides need of the relays from now on.
+    NeedsRelays(RelayNeeds),
     /// Wants to be connected.
     Dial(PeerKey),
     /// The host's address from now on.
@@ -207,6 +210,8 @@ pub(super) struct Host {
     pub(super) freeze: Option<Box<Freeze>>,
     /// When the host may next get lists of drivers for a wide search.
     next_lists_ms: u64,
+    /// What the engine was last told that its rides need.
+    relay_needs: RelayNeeds,
     number: u32,
     /// Exchanges of others to be answered: which, and host, run and exchange of the asker.
     exchanges: Vec<(u64, (u32, u32, OutboundId))>,
@@ -247,6 +252,7 @@ impl Host {
             host_faults: HostFaults::of(shared, id, at_ms),
             freeze: Freeze::after(shared, id, at_ms),
             next_lists_ms: 0,
+            relay_needs: RelayNeeds::default(),
             number: 0,
             exchanges: Vec::new(),
             next_exchange: 0,
@@ -323,6 +329,9 @@ impl Host {
                 }
                 market.set_own_periods(shared.periods.clone());
                 market.set_path(shared.path(self.id));
+                if shared.relays.len() > CHOSEN_RELAYS {
+                    market.set_relay_groups(now, std::slice::from_ref(&shared.relays));
+                }
                 let travel = shared.travel(self.id);
                 self.market = Some(market.with_travel_time(travel).with_offer_reader(decoded::read));
             }
@@ -371,6 +380,7 @@ impl Host {
                 self.say(at_ms, OutgoingKind::Left(topic.clone()));
             }
             self.joined.extend(left.into_iter().map(|topic| (topic, false)));
+            self.relay_needs = RelayNeeds::default();
             self.say(at_ms, OutgoingKind::Down);
         }
     }
@@ -608,6 +618,12 @@ impl Host {
         {
             self.next_lists_ms = at_ms + PEER_LIST_INTERVAL_MS;
             self.say(at_ms, OutgoingKind::SeeksFarCars);
+        }
+        if let Some(needs) =
+            self.market.as_ref().map(Marketplace::relay_needs).filter(|it| *it != self.relay_needs)
+        {
+            self.relay_needs.clone_from(&needs);
+            self.say(at_ms, OutgoingKind::NeedsRelays(needs));
         }
         for event in events {
             self.on_event(shared, at_ms, event);

@@ -52,7 +52,7 @@ pub use crate::cluster::SeededBug;
 pub use crate::settings_error::SettingsError;
 pub use engine::open::{AwaitedCar, ExternalId, Findings, OpenRun, ToExternal};
 pub(crate) use engine::run_ruled;
-pub use engine::{Progress, Run, run};
+pub use engine::{Progress, RelayLoad, Run, run};
 pub use fault::{FaultCounts, Faults};
 pub use overlay::Overlay;
 pub use prices::FareLimit;

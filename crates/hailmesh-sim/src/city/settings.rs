@@ -163,8 +163,8 @@ pub struct Options {
     pub(super) freezing: f64,
     /// Whether an application's nodes may join. Riders then send unusual requests too, and drivers claim no-shows.
     pub(super) is_open: bool,
-    /// Whether half of the relayed nodes have another relay.
-    pub(super) has_second_relay: bool,
+    /// How many partners the relay has, with which it forms one group (P15.19).
+    pub(super) relay_partners: u8,
     /// Whether the relays keep mail (P33).
     pub(crate) has_mail: bool,
     /// What happens to phones all day, in the trial of a town.

@@ -7,6 +7,7 @@ use hailmesh_market::coop::OwnPeriods;
 use hailmesh_market::matching::TravelTime;
 use hailmesh_market::{Config, NetworkPath, Origin};
 use hailmesh_types::{Duration, GeoPoint, PeerKey};
+use hailmesh_wire::relays::GroupRelay;
 use hailmesh_wire::{Ed25519, Receipt, ReceiptFacts, Signatures, SimulatedSignatures};
 
 use super::host_faults::origin_of;
@@ -20,6 +21,11 @@ use crate::driver_model::DriverModel;
 use crate::roads::Roads;
 use crate::scenario::{Operations, Scenario, TripRequest};
 use crate::start_time::WARM_UP_MS;
+
+/// The transport key of a relay.
+pub(super) const fn relay_key(number: u8) -> PeerKey {
+    PeerKey::from_bytes([0xff - number; 32])
+}
 
 /// What all hosts of a run share, and no host can change.
 pub(super) struct Shared {
@@ -52,6 +58,8 @@ pub(super) struct Shared {
     /// Nodes that hear only attackers, and that only attackers hear.
     eclipsed: BTreeSet<u32>,
     pub(super) scenario: Arc<Scenario>,
+    /// The group of all relays.
+    pub(super) relays: Vec<GroupRelay>,
 }
 
 impl Shared {
@@ -68,6 +76,7 @@ impl Shared {
         let settings = &Settings { overlay, ..settings.clone() };
         let first_hostile = fleet + u32::try_from(scenario.requests.len()).unwrap_or(u32::MAX - fleet);
         let attackers = attackers(settings);
+        let relay_count = if options.is_relayed || options.is_open { options.relay_partners + 1 } else { 0 };
         let calm = || Box::new(Settings { loss: 0.0, duplication: 0.0, ..settings.clone() });
         Self {
             seed,
@@ -95,6 +104,9 @@ impl Shared {
             signatures: signatures(settings.signing, seed),
             travel: travel::for_threads(&scenario.roads, &settings.node, settings.threads),
             scenario: Arc::clone(scenario),
+            relays: (0..relay_count)
+                .map(|number| GroupRelay { key: relay_key(number), has_socket: true })
+                .collect(),
         }
     }
 

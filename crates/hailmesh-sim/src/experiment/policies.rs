@@ -50,7 +50,16 @@ impl Report {
         };
         let fares = served.filter_map(fare).collect();
         let (violations, tallies, fault_counts, settled) = Default::default();
-        let run = Run { outcome, violations, agreements: 0, exposures: 0, tallies, fault_counts, settled };
+        let run = Run {
+            outcome,
+            violations,
+            agreements: 0,
+            exposures: 0,
+            tallies,
+            fault_counts,
+            settled,
+            relays: Vec::new(),
+        };
         let (currency, asked) = (options.tariff.currency, options.drivers.map(|_| asked));
         Self {
             seed: run.outcome.seed,

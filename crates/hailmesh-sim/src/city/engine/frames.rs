@@ -25,7 +25,7 @@ impl Engine {
     pub(super) fn send(&mut self, shards: &mut [Shard], at_ms: u64, exchange: Exchange, frame: Vec<u8>) {
         let Exchange { asker: from, run, ask, peer } = exchange;
         self.count_frame(&frame);
-        if self.relays.keys().any(|relay| relay == peer) {
+        if self.relays.contains(&peer) {
             return self.ask_relay(shards, at_ms, exchange, frame);
         }
         self.count_request(&frame);

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use hailmesh_wire::{AnyStatement, Heard, Subject, Topic, message_id};
 
 use super::Engine;
+use super::relay::Upload;
 use crate::city::decoded;
 use crate::city::host::{Arrival, GossipMessage, RELAY_HOST};
 use crate::city::hostile::is_sound;
@@ -21,8 +22,11 @@ impl Engine {
             list.insert(place, from);
         }
         if self.shared.has_relay(from) {
-            let subscribed = Arrival::Subscribed { peer: self.relays.key_for(from), topic };
-            return self.deliver(shards, at_ms + self.latency_ms(from, RELAY_HOST), from, subscribed);
+            for peer in self.relays_of(from) {
+                let subscribed = Arrival::Subscribed { peer, topic: topic.clone() };
+                self.deliver(shards, at_ms + self.latency_ms(from, RELAY_HOST), from, subscribed);
+            }
+            return;
         }
         let (least, most) = self.shared.settings.latency_ms;
         let all = u32::try_from(list.len()).unwrap_or(u32::MAX);
@@ -82,7 +86,11 @@ impl Engine {
         let passes_on = self.shared.hostile(from).is_none() || is_sound(&heard, &*self.shared.signatures);
         let message = GossipMessage { from, topic, heard, id, at_ms, passes_on };
         let listeners = u32::try_from(listeners).unwrap_or(u32::MAX);
-        self.relays.hear(&self.shared, self.order, &message, self.peer(from));
+        if !self.shared.relays.is_empty() {
+            let upload =
+                Upload { message: message.clone(), author: self.peer(from), relays: self.relays_of(from) };
+            self.relays.hear(&self.shared, self.order, upload);
+        }
         self.gossip.push(Broadcast { message, order: self.order, listeners });
     }
 

@@ -10,57 +10,81 @@ use hailmesh_market::tables::HashKey;
 use hailmesh_market::{InboundId, Input, Keys, Marketplace, MessageRef, Origin, Output};
 use hailmesh_types::PeerKey;
 use hailmesh_wire::mail::MailFrame;
+use hailmesh_wire::relays::GroupRelay;
 
 use crate::city::clock::Clock;
 use crate::city::host::GossipMessage;
 use crate::city::shared::Shared;
 
+/// What one relay holds at the end of a run.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct RelayLoad {
+    /// The running nodes that keep this relay.
+    pub reservations: usize,
+    /// The letters in its store.
+    pub letters: usize,
+}
+
 pub(super) struct Relays {
-    markets: Vec<Marketplace>,
-    mail: Vec<MailStore>,
-    /// Offers on their way to the relays, by time and order, each with its author's transport key.
-    inbox: BTreeMap<(u64, u64), (GossipMessage, PeerKey)>,
+    relays: Vec<Relay>,
+    /// Offers on their way to the relays, by time and order.
+    inbox: BTreeMap<(u64, u64), Upload>,
     now_ms: u64,
+}
+
+struct Relay {
+    key: PeerKey,
+    market: Marketplace,
+    mail: MailStore,
+}
+
+/// An offer that its author sends to its own relays. The first of them passes it on to the others (P13.14).
+pub(super) struct Upload {
+    pub(super) message: GossipMessage,
+    pub(super) author: PeerKey,
+    pub(super) relays: Vec<PeerKey>,
 }
 
 impl Relays {
     pub(super) fn new(shared: &Shared) -> Self {
-        let options = &shared.options;
-        let count = u8::from(options.is_relayed || options.is_open) + u8::from(options.has_second_relay);
-        let start = |number: u8| {
+        let now = Clock::default().reads(0);
+        let start = |(number, GroupRelay { key, .. }): (u8, &GroupRelay)| {
             let identity = SigningKey::from_bytes(&[number; 32]);
             let keys = Keys { role: None, identity, transport: None, lost: false, new_host: false };
-            let signatures = Arc::clone(&shared.signatures);
-            Marketplace::new_with(
-                Arc::clone(&shared.config),
-                keys,
-                [number; 32],
-                Clock::default().reads(0),
-                signatures,
-            )
-            .ok()
+            let (config, signatures) = (Arc::clone(&shared.config), Arc::clone(&shared.signatures));
+            let mut market = Marketplace::new_with(config, keys, [number; 32], now, signatures).ok()?;
+            for partner in shared.relays.iter().filter(|other| other.key != *key) {
+                market.peer_keeps_mail(now, partner.key);
+            }
+            Some(Relay { key: *key, market, mail: MailStore::new([], HashKey::new([shared.seed, 0])) })
         };
-        let mail = (0..count).map(|_| MailStore::new([], HashKey::new([shared.seed, 0]))).collect();
-        Self { mail, markets: (0..count).filter_map(start).collect(), inbox: BTreeMap::new(), now_ms: 0 }
+        Self {
+            relays: (0..).zip(&shared.relays).filter_map(start).collect(),
+            inbox: BTreeMap::new(),
+            now_ms: 0,
+        }
     }
 
-    /// The transport key of a host's relay.
-    pub(super) fn key_for(&self, host: u32) -> PeerKey {
-        PeerKey::from_bytes([0xff - self.number_for(host) as u8; 32])
+    pub(super) fn contains(&self, peer: &PeerKey) -> bool {
+        self.relays.iter().any(|relay| relay.key == *peer)
     }
 
-    /// The transport keys of all relays. They are partners, so a phone is connected to each.
-    pub(super) fn keys(&self) -> impl Iterator<Item = PeerKey> {
-        (0..self.markets.len() as u32).map(|host| self.key_for(host))
+    /// The load of each relay, given the number of its reservations.
+    pub(super) fn loads(&self, reservations: impl Fn(&PeerKey) -> usize) -> Vec<RelayLoad> {
+        let load = |relay: &Relay| RelayLoad {
+            reservations: reservations(&relay.key),
+            letters: relay.mail.letters().len(),
+        };
+        self.relays.iter().map(load).collect()
     }
 
     /// A host publishes an offer, which reaches the relays once that host has a signal.
-    pub(super) fn hear(&mut self, shared: &Shared, order: u64, message: &GossipMessage, author: PeerKey) {
-        if let Some(at_ms) =
-            shared.gossip_passes_ms(message.from, message.at_ms).filter(|_| !self.markets.is_empty())
-        {
-            self.inbox.insert((at_ms, order), (message.clone(), author));
-            self.advance_to(message.at_ms);
+    pub(super) fn hear(&mut self, shared: &Shared, order: u64, upload: Upload) {
+        let GossipMessage { from, at_ms: published_ms, .. } = upload.message;
+        if let Some(at_ms) = shared.gossip_passes_ms(from, published_ms) {
+            self.inbox.insert((at_ms, order), upload);
+            self.advance_to(published_ms);
         }
     }
 
@@ -73,26 +97,26 @@ impl Relays {
         frame: Vec<u8>,
     ) -> Option<Vec<u8>> {
         self.advance_to(at_ms);
-        let number = self.keys().position(|key| key == relay)?;
+        let number = self.relays.iter().position(|it| it.key == relay)?;
         match MailFrame::decode(&frame) {
-            Ok(frame) => {
-                Some(self.mail[number].answer(Clock::default().reads(self.now_ms), peer, origin, frame).reply)
-            }
+            Ok(frame) => Some(
+                self.relays[number]
+                    .mail
+                    .answer(Clock::default().reads(self.now_ms), peer, origin, frame)
+                    .reply,
+            ),
             Err(_) => self.handle(number, Input::Request { exchange: InboundId(0), peer, frame }),
         }
     }
 
-    fn number_for(&self, host: u32) -> usize {
-        host as usize % self.markets.len().max(1)
-    }
-
     fn advance_to(&mut self, now_ms: u64) {
         while let Some(due) = self.inbox.first_entry().filter(|first| first.key().0 <= now_ms) {
-            let ((at_ms, _), (GossipMessage { from, topic, heard, id, .. }, author)) = due.remove_entry();
+            let ((at_ms, _), Upload { message, author, relays }) = due.remove_entry();
+            let GossipMessage { topic, heard, id, .. } = message;
             self.now_ms = self.now_ms.max(at_ms);
-            for number in 0..self.markets.len() {
-                let source = if number == self.number_for(from) { author } else { self.key_for(from) };
-                let message = MessageRef { id, source };
+            for number in 0..self.relays.len() {
+                let partner = relays.first().filter(|_| !relays.contains(&self.relays[number].key));
+                let message = MessageRef { id, source: partner.copied().unwrap_or(author) };
                 self.handle(number, Input::Gossip { message, topic: topic.clone(), heard: heard.clone() });
             }
         }
@@ -101,7 +125,7 @@ impl Relays {
 
     /// Gives a relay an input, and returns its reply.
     fn handle(&mut self, number: usize, input: Input) -> Option<Vec<u8>> {
-        let market = self.markets.get_mut(number)?;
+        let market = &mut self.relays[number].market;
         market.handle_input(Clock::default().reads(self.now_ms), input);
         let mut reply = None;
         while let Some(output) = crate::effect_hash::poll(market, number, self.now_ms) {

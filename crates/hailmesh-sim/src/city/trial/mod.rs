@@ -16,6 +16,7 @@ use std::sync::{Arc, Mutex};
 
 use hailmesh_market::Config;
 use hailmesh_types::Duration;
+use hailmesh_wire::relays::KNOWN_RELAYS_MAX;
 
 pub use self::tally::{Failure, Tally, TownTally};
 use self::town::Town;
@@ -97,6 +98,14 @@ impl Trial {
     #[must_use]
     pub const fn with_freezing(mut self, share: f64) -> Self {
         self.options.freezing = share;
+        self
+    }
+
+    /// Makes every node a phone behind a group of so many relays: at least one, and at most 64.
+    #[must_use]
+    pub fn with_relays(mut self, count: u8) -> Self {
+        self.options.is_relayed = true;
+        self.options.relay_partners = count.clamp(1, KNOWN_RELAYS_MAX as u8) - 1;
         self
     }
 
@@ -282,11 +291,13 @@ impl fmt::Display for Trial {
             (self.options.has_next_rides, "next rides"),
             (self.options.heading > 0.0, "cars with goals"),
             (self.options.is_relayed, "relayed"),
-            (self.options.has_second_relay, "two relays"),
         ] {
             if is_set {
                 write!(f, ", {name}")?;
             }
+        }
+        if self.options.relay_partners > 0 {
+            write!(f, ", {} relays", self.options.relay_partners + 1)?;
         }
         let mut share = |name: &str, value: f64| {
             if value > 0.0 { write!(f, ", {name} {value}") } else { Ok(()) }

@@ -207,7 +207,7 @@ fn options(draws: &mut Draws, seed: u64, crowd: Option<Crowd>) -> Options {
         drivers: Some(DriverModel::CO_OP),
         tariff,
         is_relayed: relays > 0 || crowd.is_some(),
-        has_second_relay: relays > 1,
+        relay_partners: if relays > 1 { *pick(&mut Draws::of(seed, 0x4e1a, 0, 0), &[1, 2, 5]) } else { 0 },
         freezing: *pick(draws, &[0.0, 0.0, 0.3]),
         everyday: Some(everyday),
         has_traffic: draws.chance(0.5),

@@ -11,6 +11,7 @@ use super::{Due, ExternalId, OpenRun, ToExternal};
 use crate::city::host::RELAY_HOST;
 use crate::city::host::{Arrival, EXCHANGE_TIMEOUT_MS, OutgoingKind};
 use crate::city::host_faults::origin_of;
+use crate::city::shared::relay_key;
 
 #[derive(Default)]
 pub(super) struct Link {
@@ -125,7 +126,7 @@ impl OpenRun {
         let ready_ms = link.ready_ms;
         self.say(id, OutgoingKind::Identity(peer));
         self.link(id).up_ms = self.now_ms;
-        let relay = self.engine.relays.key_for(self.nodes[id.0].host);
+        let relay = relay_key(0);
         self.arrive(id, self.now_ms.max(ready_ms), Arrival::Connected { peer: relay, host: RELAY_HOST });
         if self.engine.shared.options.has_mail {
             self.plan(id, ready_ms, Due::Deliver(ToExternal::KeepsMail(relay)));

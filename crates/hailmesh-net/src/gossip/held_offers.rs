@@ -1,7 +1,7 @@
-//! Offers that a car forwards only after a random pause (P13.13).
+//! Offers that a node forwards only after a pause (P13.13, P13.14).
 //!
-//! The cars of a cell get an offer at the same moment, and would all send it to each other. The router leaves out the
-//! peers whose copies arrive before the verdict, so after a pause an offer crosses each connection only once.
+//! The router leaves out the peers whose copies arrive before the verdict. The cars of a cell get an offer at the same
+//! moment, and would all send it to each other, so each waits a random time. A relay that has an offer sends it at once.
 
 use std::collections::HashMap;
 
@@ -13,6 +13,8 @@ use crate::event::Verdict;
 
 /// The longest pause. With the next tick it stays within the 2 s of P13.5.
 const PAUSE_MAX: Duration = Duration::from_secs(1);
+/// The time in which the copy of a relay follows the first copy.
+pub(crate) const RELAY_COPY_TIME: Duration = Duration::from_millis(500);
 /// Further offers are forwarded at once.
 const HELD_MAX: usize = 256;
 
@@ -26,10 +28,9 @@ struct Held {
 }
 
 impl HeldOffers {
-    pub(crate) fn hold(&mut self, id: MessageId, source: PeerId, now: Instant) {
+    pub(crate) fn hold(&mut self, id: MessageId, source: PeerId, until: Instant) {
         if self.0.len() < HELD_MAX {
-            let share = f64::from(getrandom::u32().unwrap_or(0)) / f64::from(u32::MAX);
-            self.0.insert(id, Held { source, until: now + PAUSE_MAX.mul_f64(share), is_accepted: false });
+            self.0.insert(id, Held { source, until, is_accepted: false });
         }
     }
 
@@ -44,4 +45,9 @@ impl HeldOffers {
         let due = self.0.extract_if(|_, held| held.until <= now);
         due.filter(|(_, held)| held.is_accepted).map(|(id, held)| (id, held.source)).collect()
     }
+}
+
+/// The pause of a car among cars.
+pub(crate) fn random_pause() -> Duration {
+    PAUSE_MAX.mul_f64(f64::from(getrandom::u32().unwrap_or(0)) / f64::from(u32::MAX))
 }

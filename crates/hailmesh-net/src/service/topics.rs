@@ -12,6 +12,7 @@ use crate::address::{peer_id, peer_key};
 use crate::config::SUBSCRIPTIONS_MAX;
 use crate::event::{Event, PublishOutcome, Verdict};
 use crate::gossip;
+use crate::gossip::held_offers::{RELAY_COPY_TIME, random_pause};
 use crate::saturation::Limit;
 use crate::tap::Tapped;
 
@@ -121,6 +122,16 @@ impl EventLoop {
                 .all(|other| other == source || names(&source, &other) || names(&other, &source))
     }
 
+    /// Whether a node would forward an offer to one of its own relays, which most likely has it already (P13.14).
+    fn awaits_relays_copy(&self, topic: &Topic, source: PeerKey) -> bool {
+        let is_own_relay = |peer: PeerId| {
+            self.discovery.is_bootstrap(&peer) && self.peers.get(&peer).is_some_and(|state| state.keeps_mail)
+        };
+        !self.config.is_relay
+            && topic.subject() != Subject::Evidence
+            && self.listeners(topic).any(|other| other != source && is_own_relay(peer_id(&other)))
+    }
+
     /// The relays to which a partner of this relay sends its gossip itself (P13.14). A stranger's word does not count,
     /// because it could keep the offers of others from them.
     fn served_by(&self, source: &PeerId) -> Vec<PeerId> {
@@ -167,7 +178,9 @@ impl EventLoop {
                     if self.is_echo(&topic, token.source) {
                         self.echoes.add(message_id, now);
                     } else if self.is_among_cars(&topic) {
-                        self.held_offers.hold(message_id, propagation_source, now);
+                        self.held_offers.hold(message_id, propagation_source, now + random_pause());
+                    } else if self.awaits_relays_copy(&topic, token.source) {
+                        self.held_offers.hold(message_id, propagation_source, now + RELAY_COPY_TIME);
                     }
                     self.emit(Event::Gossip { message: token, topic, data: message.data });
                 }

@@ -134,6 +134,38 @@ async fn sixty_cars_at_two_relays_upload_only_their_own_offers_and_every_copy_is
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_forwards_the_offers_of_its_relays_to_a_neighbour_and_to_neither_relay() {
+    const OFFERS: usize = 10;
+    let (relays, addrs) = relays(2, |own, other| own != other).await;
+    let with_port = |bootstrap| Config {
+        listen: vec![TCP.parse().unwrap()],
+        bootstrap,
+        mdns: false,
+        ..Config::default()
+    };
+    let between = Counted::start(with_port(addrs)).await;
+    // The neighbour has room for one peer, so it hears only what the node between forwards.
+    let mut alone = with_port(between.handle.listeners());
+    (alone.limits.connections, alone.limits.connections_inbound, alone.discovery.peers_wanted) = (1, 0, 1);
+    let neighbour = Counted::start(alone).await;
+    let is_in_all_meshes =
+        async || between.handle.peers().await.iter().filter(|it| it.mesh_topics > 0).count() == 3;
+    eventually("two relays and a neighbour", is_in_all_meshes).await;
+    // The second relay's copy has one hop more. On a busy machine it may be too late, so each look takes new offers.
+    let mut published = 0;
+    let sends_one_copy_of_each = async || {
+        let before = between.count("sent");
+        for _ in 0..OFFERS {
+            relays[0].publish(published).await;
+            published += 1;
+        }
+        neighbour.until(|offers, _| offers == published).await;
+        between.count("sent") - before == OFFERS
+    };
+    eventually("offers without an echo", sends_one_copy_of_each).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_phone_still_joins_two_relays_that_do_not_know_each_other() {
     let (_relays, addrs) = relays(2, |_, _| false).await;
     let (car, between, rider) = tokio::join!(phone(&addrs[..1]), phone(&addrs), phone(&addrs[1..]));

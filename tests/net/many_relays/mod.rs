@@ -2,5 +2,6 @@
 
 mod growth;
 mod placement;
+mod reach;
 mod rides;
 mod town;

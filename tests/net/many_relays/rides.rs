@@ -10,12 +10,8 @@ use hailmesh_wire::relays::{GroupRelay, mail_relays};
 use hailmesh_wire::{PaymentMethod, RideState};
 use tokio::time::Instant;
 
-use super::town::{Town, middle, village};
+use super::town::{Town, middle, rider_at, village};
 use crate::city::{NETWORK, Person, Ride, Spec, eventually, point, ride_request};
-
-fn rider_at(cell: Cell) -> Spec {
-    Spec::rider().with(|settings| settings.rider.at = Some(middle(cell)))
-}
 
 /// The ride is so short that its rider signs the bill without a question, however soon it ends.
 async fn boarded(driver: &Person, rider: &Person, at: Cell) -> Ride {
@@ -59,10 +55,7 @@ fn border(town: &Town) -> (Cell, Cell) {
         .disk(40)
         .into_iter()
         .flat_map(|cell| cell.disk(1).into_iter().map(move |next| (cell, next)));
-    let shares_none = |(cell, next): &(Cell, Cell)| {
-        !town.relays_for(*cell).iter().any(|it| town.relays_for(*next).contains(it))
-    };
-    pairs.into_iter().find(shares_none).unwrap()
+    pairs.into_iter().find(|(cell, next)| town.shares_no_relay(*cell, *next)).unwrap()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

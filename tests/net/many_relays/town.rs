@@ -22,16 +22,22 @@ pub(super) struct Town {
     pub(super) keys: Vec<PeerKey>,
     /// The ports of the relays that have not, so that no connection takes them.
     ports: Vec<TcpListener>,
-    places: u32,
+    /// What all relays have in common.
+    spec: Spec,
 }
 
 impl Town {
     /// Relays with room for so many phones. They also name `later` relays that do not run yet.
     pub(super) async fn start(count: usize, later: usize, places: u32) -> Self {
+        Self::start_as(Spec::relay(), count, later, places).await
+    }
+
+    pub(super) async fn start_as(spec: Spec, count: usize, later: usize, places: u32) -> Self {
+        let spec = spec.with(|settings| settings.network.relay_phones = Some(places));
         let ports: Vec<_> = (0..count + later).map(|_| TcpListener::bind("127.0.0.1:0").unwrap()).collect();
         let addr = |port: &TcpListener| format!("/ip4/127.0.0.1/tcp/{}", port.local_addr().unwrap().port());
         let (folder, addrs) = (tempfile::tempdir().unwrap(), ports.iter().map(addr).collect());
-        let mut town = Self { folder, relays: Vec::new(), addrs, keys: Vec::new(), ports, places };
+        let mut town = Self { folder, relays: Vec::new(), addrs, keys: Vec::new(), ports, spec };
         for _ in 0..count {
             town.add_relay().await;
         }
@@ -45,10 +51,9 @@ impl Town {
 
     pub(super) async fn add_relay(&mut self) {
         let own = &self.addrs[self.relays.len()];
-        let spec = Spec::relay().at_home(&self.home(self.relays.len())).with(|settings| {
+        let spec = self.spec.clone().at_home(&self.home(self.relays.len())).with(|settings| {
             settings.network.listen = vec![own.clone()];
             settings.network.bootstrap = self.addrs.iter().filter(|other| *other != own).cloned().collect();
-            settings.network.relay_phones = Some(self.places);
         });
         let spec = spec.with_network(|network| {
             // On loopback only a relay that names a WebSocket serves. No native node dials that address.
@@ -84,6 +89,10 @@ impl Town {
             (0..self.keys.len()).filter(|number| self.relays[*number].is_some()).collect();
         numbers.sort_by_key(|number| RelayOrder::of_area(cell).rank(&self.keys[*number]));
         [numbers[0], numbers[1]]
+    }
+
+    pub(super) fn shares_no_relay(&self, one: Cell, other: Cell) -> bool {
+        !self.relays_for(one).iter().any(|relay| self.relays_for(other).contains(relay))
     }
 
     /// The numbers of the relays that a node names to others.
@@ -136,4 +145,8 @@ pub(super) fn village(number: usize) -> Cell {
 
 pub(super) fn middle(cell: Cell) -> String {
     format!("{},{}", cell.centre().lat(), cell.centre().lon())
+}
+
+pub(super) fn rider_at(cell: Cell) -> Spec {
+    Spec::rider().with(|settings| settings.rider.at = Some(middle(cell)))
 }

@@ -1,7 +1,7 @@
 //! Which offers a node listens to: those of the other side as far around as it needs, and those of
 //! its own side in its own cell.
 
-use std::collections::BTreeSet;
+use std::collections::btree_map::Entry;
 
 use hailmesh_types::{Cell, GeoPoint, PeerKey, Resolution, Role};
 use hailmesh_wire::{DriverOffer, Near, RiderOffer, Subject, Topic};
@@ -107,11 +107,15 @@ impl Offers {
     ) {
         let subject = topic.subject();
         let has_room = self.listening.len() < context.config().limits.topics.saturating_sub(EVIDENCE_TOPICS);
-        if let Some(listeners) = self.listening.followed.get_mut(&topic) {
-            listeners.insert(peer);
-        } else if has_room {
-            self.listening.followed.insert(topic.clone(), BTreeSet::from([peer]));
-            context.out(Output::Subscribe(topic));
+        let Listening { followed, followed_for, .. } = &mut self.listening;
+        if (has_room || followed.contains_key(&topic))
+            && followed_for.entry(peer).or_default().insert(topic.clone())
+        {
+            let listeners = followed.entry(topic.clone()).or_default();
+            *listeners += 1;
+            if *listeners == 1 {
+                context.out(Output::Subscribe(topic));
+            }
         }
         // The peer may have published before this relay was there.
         if let Subject::Drivers(cell) | Subject::Riders(cell) = subject
@@ -124,26 +128,25 @@ impl Offers {
     }
 
     pub(crate) fn unfollow_listener(&mut self, topic: &Topic, peer: &PeerKey, context: &mut Context) {
-        let followed = &mut self.listening.followed;
-        if followed.get_mut(topic).is_some_and(|listeners| listeners.remove(peer) && listeners.is_empty()) {
-            followed.remove(topic);
-            context.out(Output::Unsubscribe(topic.clone()));
+        if self.listening.followed_for.get_mut(peer).is_some_and(|topics| topics.remove(topic)) {
+            self.release_topic(topic.clone(), context);
         }
     }
 
     /// A peer has disconnected: a relay leaves the topics that no other peer needs.
     pub(crate) fn forget_listener(&mut self, peer: &PeerKey, context: &mut Context) {
         self.listening.catch_up.forget(peer);
-        let mut left = Vec::new();
-        self.listening.followed.retain(|topic, listeners| {
-            listeners.remove(peer);
-            if listeners.is_empty() {
-                left.push(topic.clone());
-            }
-            !listeners.is_empty()
-        });
-        for topic in left {
-            context.out(Output::Unsubscribe(topic));
+        for topic in self.listening.followed_for.remove(peer).unwrap_or_default() {
+            self.release_topic(topic, context);
+        }
+    }
+
+    /// A relay leaves a topic with its last listener.
+    fn release_topic(&mut self, topic: Topic, context: &mut Context) {
+        let Entry::Occupied(mut listeners) = self.listening.followed.entry(topic) else { return };
+        *listeners.get_mut() -= 1;
+        if *listeners.get() == 0 {
+            context.out(Output::Unsubscribe(listeners.remove_entry().0));
         }
     }
 

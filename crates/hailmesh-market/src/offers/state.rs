@@ -27,8 +27,10 @@ pub(crate) struct Listening {
     pub(super) own: Option<Cell>,
     /// Offers known when the ring was last looked at.
     pub(super) known: usize,
-    /// Topics that a relay has joined because these peers have.
-    pub(super) followed: BTreeMap<Topic, BTreeSet<PeerKey>>,
+    /// Topics that a relay has joined because so many peers have.
+    pub(super) followed: BTreeMap<Topic, usize>,
+    /// Those of each peer.
+    pub(super) followed_for: BTreeMap<PeerKey, BTreeSet<Topic>>,
     /// What this node has missed.
     pub(crate) catch_up: CatchUp,
     /// What the peers of a relay may have missed.
@@ -44,6 +46,7 @@ impl Listening {
             own: None,
             known: 0,
             followed: BTreeMap::new(),
+            followed_for: BTreeMap::new(),
             catch_up: CatchUp::new(),
             withdrawals: Withdrawals::default(),
             is_idle: false,

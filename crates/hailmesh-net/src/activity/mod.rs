@@ -31,6 +31,8 @@ pub(crate) struct Activity(Arc<Mutex<State>>);
 #[derive(Default)]
 struct State {
     peers: BTreeMap<PeerId, Weak<LastRead>>,
+    /// With more entries than this, those of closed connections are removed.
+    sweep_above: usize,
     /// The peer whose connection the present dials are to replace.
     replaced: Option<watch::Receiver<Instant>>,
     /// The time after which those dials fail.
@@ -64,8 +66,11 @@ impl Activity {
 
     /// The time that a new connection shares with the others of its peer.
     fn join(&self, peer: PeerId) -> Arc<LastRead> {
-        let peers = &mut self.locked().peers;
-        peers.retain(|_, last| last.strong_count() > 0);
+        let State { peers, sweep_above, .. } = &mut *self.locked();
+        if peers.len() > *sweep_above {
+            peers.retain(|_, last| last.strong_count() > 0);
+            *sweep_above = 2 * peers.len();
+        }
         let known = peers.get(&peer).and_then(Weak::upgrade);
         let last_read = known.unwrap_or_else(|| Arc::new(LastRead::new(Instant::now())));
         peers.insert(peer, Arc::downgrade(&last_read));

@@ -175,6 +175,7 @@ impl EventLoop {
             if state.is_member() {
                 self.discovery.spare(&peer, now);
             }
+            let was_dialled = !state.inbound;
             self.peers.remove(&peer);
             self.served.lock().forget(&peer);
             self.apply_relay_load();
@@ -182,7 +183,10 @@ impl EventLoop {
             if let Some(peer) = peer_key(&peer) {
                 self.emit(Event::Disconnected { peer });
             }
-            self.look_for_peers(now);
+            // Only dialled peers count as the node's own, so the thousands that leave a relay can wait for the tick.
+            if was_dialled || self.peers.is_empty() {
+                self.look_for_peers(now);
+            }
         }
         self.cancel_unused_replacement(peer);
         self.count_peers();

@@ -250,11 +250,15 @@ impl EventLoop {
 
     fn send_lists(&mut self, own: &PeerList, now: Instant) {
         let listings = self.peers.iter().filter_map(|(peer, state)| Some((*peer, state.listing()?.clone())));
-        let sources = (own.clone(), listings.collect());
-        let has_changed = sources != self.search.last_sources;
-        self.search.last_sources = sources;
+        let (last_own, last_listings) =
+            std::mem::replace(&mut self.search.last_sources, (own.clone(), listings.collect()));
+        let (is_own_new, are_listings_new) = (*own != last_own, self.search.last_sources.1 != last_listings);
         let is_outdated = |lists: &PeerLists| {
-            has_changed || lists.sent.is_none() || lists.current_until.is_none_or(|until| until <= now)
+            let names_others = lists.heard.wants_peers || !lists.heard.sought.is_empty();
+            is_own_new
+                || are_listings_new && names_others
+                || lists.sent.is_none()
+                || lists.current_until.is_none_or(|until| until <= now)
         };
         let groups = LazyCell::new(|| self.groups());
         let partners = self.peers.iter().filter(|(_, state)| {

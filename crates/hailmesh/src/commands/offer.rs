@@ -64,7 +64,8 @@ pub(super) async fn run(homes: &Homes, args: &OfferArgs, out: Output) -> Result<
         out.remark(format!("you have chosen no prices, so you offer no rides; {CHOOSE_PRICES}"));
         return out.json.then(|| out.document(&offered)).transpose().map(|_| Exit::Ok);
     }
-    if node.get::<StateJson>("/v1/state").await?.state == "offline" {
+    let is_offline = node.get::<StateJson>("/v1/state").await?.state == "offline";
+    if is_offline {
         out.remark(OFFLINE);
     } else if offer.seq.is_none() && change == ProfileJson::default() && !wants_rides {
         out.remark("no rider sees this offer at the moment; `hailmesh status` says why");
@@ -78,7 +79,8 @@ pub(super) async fn run(homes: &Homes, args: &OfferArgs, out: Output) -> Result<
             out.line(format!("usual prices: {}", prices_in_words(&offered.tariff.unwrap_or_default())))?;
         }
         periods.items.iter().try_for_each(|period| out.line(period_in_words(period)))?;
-        if args.tariff.is_some() && offer.seq.is_some() {
+        // Right after a ride the next offer is not out yet, and riders may still hold the last one.
+        if args.tariff.is_some() && !is_offline {
             out.remark(
                 "riders that have heard your earlier offer may still book at its prices for up to 3 min",
             );

@@ -110,7 +110,7 @@ impl MailStore {
         store
     }
 
-    /// The same store with room for so many phones. Letters beyond that room stay until their time is over.
+    /// Gives the store room for a number of phones. Letters beyond that room stay until their time is over.
     #[must_use]
     pub fn for_phones(self, phones: usize) -> Self {
         Self { mailboxes_max: mailboxes_for(phones), ..self }

@@ -4,7 +4,8 @@ use hailmesh_market::codes::Refusal;
 use hailmesh_market::{NoteCommand, RideId};
 use hailmesh_wire::PaymentMethod;
 
-use super::host::{Host, OutgoingKind};
+use super::host::Host;
+use super::messages::OutgoingKind;
 use super::people::REPEAT_DELAY_MS;
 use super::shared::Shared;
 use crate::draws::Draws;

@@ -23,7 +23,8 @@ use hailmesh_wire::{AcceptMode, RideState, VehicleCard};
 
 use self::leg::Leg;
 use self::private::Overlap;
-use super::host::{Host, OutgoingKind, Person};
+use super::host::{Host, Person};
+use super::messages::OutgoingKind;
 use super::people::{Arrival, REPEAT_DELAY_MS, Remark};
 use super::screen::Screen;
 use super::shared::Shared;

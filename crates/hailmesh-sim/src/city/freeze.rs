@@ -3,7 +3,8 @@
 
 use hailmesh_market::Input;
 
-use super::host::{Arrival, EXCHANGE_TIMEOUT_MS, Host, OutgoingKind};
+use super::host::{EXCHANGE_TIMEOUT_MS, Host};
+use super::messages::{Arrival, OutgoingKind};
 use super::shared::Shared;
 use crate::draws::Draws;
 

@@ -9,7 +9,8 @@ use hailmesh_types::{PeerKey, PublicKey};
 use hailmesh_wire::Address;
 
 use super::fault::{DAY_MS, FaultCounts};
-use super::host::{Host, OutgoingKind};
+use super::host::Host;
+use super::messages::OutgoingKind;
 use super::shared::Shared;
 use crate::cluster::SeededBug;
 use crate::draws::Draws;

@@ -6,8 +6,9 @@ use hailmesh_market::admission::Stop;
 use hailmesh_market::{OutboundId, write_boarding_secret};
 use hailmesh_wire::{AnyStatement, Frame, FrameContent, Heard, Signatures, Topic};
 
-use super::host::{Arrival, EXCHANGE_TIMEOUT_MS, GossipMessage, Host, OutgoingKind, Person};
+use super::host::{EXCHANGE_TIMEOUT_MS, Host, Person};
 use super::host_faults::address_of;
+use super::messages::{Arrival, GossipMessage, OutgoingKind};
 use super::people::Remark;
 use super::settings::Settings;
 use super::shared::Shared;

@@ -11,7 +11,7 @@
 //!
 //! * [`settings`]: the settings of a run; `prices`, `shares`: its fares and rules; `report`: what came of it.
 //! * `link`, `overlay`: how long messages take, which are lost, how gossip spreads.
-//! * `host`: one marketplace with its journal and its failures; `clock`: its clock.
+//! * `host`: one marketplace with its journal and its failures; `clock`: its clock; `messages`: what it hears and says.
 //! * `driver`, `screen`, `rider`: what people do; `wrong_sum`: how they correct a sum; `hostile`: what attackers do.
 //! * `shard`, `engine`: windows, threads, order; `shared`, `decoded`: what all hosts share.
 //! * `engine::open`: a run that an application's nodes join; `unusual`: the rarer requests of its riders.
@@ -32,6 +32,7 @@ mod host_faults;
 mod host_person;
 mod hostile;
 mod link;
+mod messages;
 mod overlay;
 mod people;
 mod prices;

@@ -13,7 +13,8 @@ use hailmesh_market::{
 use hailmesh_types::{AgreementId, Amount, Duration, Money, Private, PublicKey, Seats, Text};
 use hailmesh_wire::RideState;
 
-use super::host::{Host, OutgoingKind, Person};
+use super::host::{Host, Person};
+use super::messages::OutgoingKind;
 use super::people::{Arrival, Remark};
 use super::shared::Shared;
 use super::unusual::Unusual;

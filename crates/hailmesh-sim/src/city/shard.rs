@@ -8,9 +8,10 @@ use hailmesh_types::Amount;
 use hailmesh_wire::Topic;
 
 use super::decoded;
-use super::host::{Arrival, GossipMessage, Host, Outgoing, OutgoingKind, Person};
+use super::host::{Host, Person};
 use super::hostile::AdmissionResults;
 use super::link::is_cut;
+use super::messages::{Arrival, GossipMessage, Outgoing, OutgoingKind};
 use super::shared::Shared;
 use crate::draws::Draws;
 use crate::outcome::RideOutcome;

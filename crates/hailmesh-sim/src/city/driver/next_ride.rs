@@ -5,7 +5,8 @@ use hailmesh_market::{Action, Boarding, DriverStep, PlannedRide, Preferences, Ri
 use hailmesh_wire::RideState;
 
 use super::{DriverPerson, Leg, Task, Trip};
-use crate::city::host::{Host, OutgoingKind};
+use crate::city::host::Host;
+use crate::city::messages::OutgoingKind;
 use crate::city::shared::Shared;
 use crate::roads::Junction;
 

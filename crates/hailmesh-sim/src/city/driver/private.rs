@@ -4,7 +4,8 @@ use hailmesh_market::RideId;
 use hailmesh_wire::{Frame, FrameContent, RideState};
 
 use super::Task;
-use crate::city::host::{Host, OutgoingKind, Person};
+use crate::city::host::{Host, Person};
+use crate::city::messages::OutgoingKind;
 use crate::city::shared::Shared;
 use crate::roads::Junction;
 

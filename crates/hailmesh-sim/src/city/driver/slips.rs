@@ -4,7 +4,8 @@ use hailmesh_market::{RideId, Role};
 use hailmesh_types::Amount;
 
 use super::{Task, Trip};
-use crate::city::host::{Host, OutgoingKind};
+use crate::city::host::Host;
+use crate::city::messages::OutgoingKind;
 use crate::city::people::{Remark, TrueSum};
 use crate::city::shared::Shared;
 use crate::draws::Draws;

@@ -4,7 +4,8 @@ use hailmesh_market::{Action, RideId};
 use hailmesh_wire::RideState;
 
 use super::Trip;
-use crate::city::host::{Host, OutgoingKind};
+use crate::city::host::Host;
+use crate::city::messages::OutgoingKind;
 use crate::city::shared::Shared;
 
 /// The digits that a wrong passenger says.

@@ -10,8 +10,9 @@ use hailmesh_types::PeerKey;
 use super::Engine;
 use crate::checker::{Journal, Parties, Settled, settled};
 use crate::city::fault::FaultCounts;
-use crate::city::host::{Arrival, EXCHANGE_TIMEOUT_MS, Host, Person};
+use crate::city::host::{EXCHANGE_TIMEOUT_MS, Host, Person};
 use crate::city::link::is_cut;
+use crate::city::messages::Arrival;
 use crate::city::rider::Phase;
 use crate::city::shard::Shard;
 

@@ -6,8 +6,9 @@ use hailmesh_types::PeerKey;
 use super::Engine;
 use crate::checker::Fate;
 use crate::city::crowd::{Line, bytes_on_line};
-use crate::city::host::{Arrival, EXCHANGE_TIMEOUT_MS, RELAY_HOST};
+use crate::city::host::{EXCHANGE_TIMEOUT_MS, RELAY_HOST};
 use crate::city::link::{frame_delays, is_cut};
+use crate::city::messages::Arrival;
 use crate::city::shard::Shard;
 
 /// An exchange, as the host that has begun it knows it.

@@ -7,8 +7,9 @@ use hailmesh_wire::{AnyStatement, Heard, Subject, Topic, message_id};
 use super::Engine;
 use super::relay::Upload;
 use crate::city::decoded;
-use crate::city::host::{Arrival, GossipMessage, RELAY_HOST};
+use crate::city::host::RELAY_HOST;
 use crate::city::hostile::is_sound;
+use crate::city::messages::{Arrival, GossipMessage};
 use crate::city::shard::{Broadcast, Shard};
 use crate::draws::Draws;
 

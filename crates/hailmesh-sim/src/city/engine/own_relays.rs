@@ -8,7 +8,8 @@ use hailmesh_wire::relays::{CHOSEN_RELAYS, RelayNeeds, RelayOrder};
 use hailmesh_wire::{Subject, Topic};
 
 use super::Engine;
-use crate::city::host::{Arrival, RELAY_HOST};
+use crate::city::host::RELAY_HOST;
+use crate::city::messages::Arrival;
 use crate::city::shard::Shard;
 
 /// The relays of a running node.

@@ -13,7 +13,7 @@ use hailmesh_wire::mail::MailFrame;
 use hailmesh_wire::relays::GroupRelay;
 
 use crate::city::clock::Clock;
-use crate::city::host::GossipMessage;
+use crate::city::messages::GossipMessage;
 use crate::city::shared::Shared;
 
 /// What one relay holds at the end of a run.

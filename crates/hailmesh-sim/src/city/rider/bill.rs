@@ -5,7 +5,8 @@ use hailmesh_market::{Action, RideId};
 use hailmesh_types::Amount;
 
 use super::{LINGER_MS, Phase};
-use crate::city::host::{Host, OutgoingKind, Person};
+use crate::city::host::{Host, Person};
+use crate::city::messages::OutgoingKind;
 use crate::city::people::TrueSum;
 use crate::city::shared::Shared;
 use crate::draws::Draws;

@@ -8,9 +8,10 @@ use hailmesh_types::{Duration, PeerKey};
 use hailmesh_wire::Topic;
 
 use super::{Due, ExternalId, OpenRun, ToExternal};
+use crate::city::host::EXCHANGE_TIMEOUT_MS;
 use crate::city::host::RELAY_HOST;
-use crate::city::host::{Arrival, EXCHANGE_TIMEOUT_MS, OutgoingKind};
 use crate::city::host_faults::origin_of;
+use crate::city::messages::{Arrival, OutgoingKind};
 use crate::city::shared::relay_key;
 
 #[derive(Default)]

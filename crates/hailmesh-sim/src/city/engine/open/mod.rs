@@ -29,7 +29,7 @@ use self::streets::{Meeting, Odometer};
 use super::{Engine, populate};
 use crate::city::Shares;
 use crate::city::clock::Clock;
-use crate::city::host::{Outgoing, OutgoingKind};
+use crate::city::messages::{Outgoing, OutgoingKind};
 use crate::city::settings::{Options, RunError, Settings};
 use crate::city::shard::Shard;
 use crate::scenario::Scenario;

@@ -12,7 +12,7 @@ use super::story::Line;
 use super::{External, ExternalId, OpenRun};
 use crate::city::Report;
 use crate::city::engine::unserved;
-use crate::city::host::OutgoingKind;
+use crate::city::messages::OutgoingKind;
 use crate::city::people::Remark;
 use crate::outcome::RideOutcome;
 use crate::roads::Junction;

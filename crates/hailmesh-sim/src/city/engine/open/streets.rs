@@ -5,7 +5,8 @@ use hailmesh_types::{AgreementId, GeoPoint};
 
 use super::{ExternalId, OpenRun};
 use crate::city::driver::POSITION_INTERVAL_MS;
-use crate::city::host::{Host, OutgoingKind, Person};
+use crate::city::host::{Host, Person};
+use crate::city::messages::OutgoingKind;
 use crate::city::people::{Arrival, Remark};
 use crate::city::shared::Shared;
 use crate::roads::{Junction, Roads};

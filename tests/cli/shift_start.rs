@@ -13,8 +13,7 @@ fn quote(place: &Place) -> Value {
 #[test]
 fn a_hidden_car_is_quoted_with_a_range_until_it_has_agreed() {
     let place = Place::new("hidden-car");
-    let _nodes = [place.driver(&[]), place.rider(&[])];
-    place.json(0, &["--home", &text(&place.home("driver")), "here", FROM]);
+    let _nodes = [place.node(&["driver", "--at", FROM]), place.rider(&[])];
     place.wait_offer(&place.home("rider"));
     let quote = quote(&place);
     assert!(quote["eta_ms_min"] == 0 && quote["eta_ms_max"].as_u64() > quote["eta_ms"].as_u64(), "{quote}");

@@ -71,10 +71,10 @@ def a_guided_drive(town):
     rider.run("ride", "request", "--from", text(moved((LAT, LON), 300, BLOCK_M - 10)), "--to", AT)
     banner = phone.find("region", "Directions")
 
-    def drive(*norths, east=0, heading=0):
+    def drive(*norths, east=0, heading=0, speed=10):
         """At once, so that the speed of this machine does not matter."""
         places = [moved((LAT, LON), east, north) for north in norths]
-        motion = {"accuracy": 5, "speed": 10, "heading": heading}
+        motion = {"accuracy": 5, "speed": speed, "heading": heading}
         fixes = [{"latitude": lat, "longitude": lon, **motion} for lat, lon in places]
         phone.page.evaluate("fixes => fixes.forEach(device.move)", fixes)
 
@@ -126,6 +126,8 @@ def a_guided_drive(town):
     drive(BLOCK_M, BLOCK_M + 1, BLOCK_M, east=305, heading=270)
     expect(banner).to_be_hidden()
 
+    # The car stops, because the page folds its sheet at each fix of a moving car.
+    drive(BLOCK_M, east=304, heading=270, speed=0)
     phone.press("I am here")
     board(phone, rider)
     expect(banner).to_be_visible()

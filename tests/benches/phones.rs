@@ -30,9 +30,9 @@ const JOIN_TIME: Duration = Duration::from_secs(100);
 const PHASE_TIME: Duration = Duration::from_secs(30);
 /// The time for the last phones, or the last offers, to arrive.
 const PAUSE: Duration = Duration::from_secs(10);
-/// So many phones open a circuit.
+/// The number of phones that open a circuit.
 const CIRCUITS: u32 = 1_500;
-/// So many phones leave.
+/// The number of phones that leave.
 const LEAVING: u32 = 1_000;
 /// Linux counts processor time in these.
 const TICKS_PER_S: f64 = 100.0;
@@ -44,7 +44,7 @@ static ANSWERED: AtomicUsize = AtomicUsize::new(0);
 
 struct Phone {
     handle: Handle,
-    /// Those that it listens to. The first is that of its own side.
+    /// The topics that the phone listens to. The first is that of its own side.
     topics: Vec<Topic>,
 }
 

@@ -29,7 +29,7 @@ pub(crate) struct Listening {
     pub(super) known: usize,
     /// Topics that a relay has joined because so many peers have.
     pub(super) followed: BTreeMap<Topic, usize>,
-    /// Those of each peer.
+    /// The followed topics that each peer listens to.
     pub(super) followed_for: BTreeMap<PeerKey, BTreeSet<Topic>>,
     /// What this node has missed.
     pub(crate) catch_up: CatchUp,

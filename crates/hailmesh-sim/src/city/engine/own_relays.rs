@@ -18,9 +18,9 @@ pub(super) struct OwnRelays {
     /// The cell in which the node has last listened or published for its own side.
     home: Option<Cell>,
     needs: RelayNeeds,
-    /// Those that carry its gossip and its circuits.
+    /// The relays that carry the node's gossip and circuits.
     kept: Vec<PeerKey>,
-    /// These, and the relays at which it is a guest. None before the node has a transport key.
+    /// The kept relays, and those at which the node is a guest. Empty before the node has a transport key.
     connected: Vec<PeerKey>,
 }
 

@@ -89,7 +89,8 @@ async fn main() {
     let phase = Phase::begin(&relay);
     for (number, [phone, other]) in (0..CIRCUITS).zip(phones.as_chunks().0) {
         sleep_until(phase.since + PHASE_TIME * number / CIRCUITS).await;
-        let (peer, addrs) = (other.handle.local_peer(), other.handle.addresses());
+        let peer = other.handle.local_peer();
+        let addrs = other.handle.addresses();
         phone.send(net::Command::Send { ask: 0, peer, addrs, frame: empty_frame() }).await;
     }
     phase.end(&format!("{CIRCUITS} phones ask another over a new circuit"), &phones);

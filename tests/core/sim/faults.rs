@@ -132,7 +132,8 @@ fn frozen_nodes_change_what_happens_and_break_no_promise() {
 #[test]
 fn six_relays_share_the_phones_and_the_letters_of_a_town_and_no_promise_breaks() {
     let totals = |count| {
-        let (mut reservations, mut letters) = (0, vec![0; usize::from(count)]);
+        let mut reservations = 0;
+        let mut letters = vec![0; usize::from(count)];
         for seed in 0..4 {
             let trial = Trial::in_town(seed).with_relays(count);
             let Run { violations, relays, .. } = trial.run().expect("sound settings");

@@ -52,7 +52,8 @@ async fn a_revocation_from_one_relay_reaches_the_phones_of_all_and_a_phone_that_
     };
     let riders = join_all((0..5).map(&rider_of)).await;
 
-    let (network, issued) = (NETWORK.parse().unwrap(), riders[0].node.now().await.unwrap());
+    let network = NETWORK.parse().unwrap();
+    let issued = riders[0].node.now().await.unwrap();
     let until = issued + Duration::from_secs(3_600);
     let body = Revocation { seq: 1, issued, until, serials: vec![1], ext: Extensions::NONE };
     let data = Verified::sign(issuer.signing_key(), NetworkId::of(&network), body).bytes().to_vec();

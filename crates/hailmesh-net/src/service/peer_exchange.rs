@@ -252,7 +252,8 @@ impl EventLoop {
         let listings = self.peers.iter().filter_map(|(peer, state)| Some((*peer, state.listing()?.clone())));
         let (last_own, last_listings) =
             std::mem::replace(&mut self.search.last_sources, (own.clone(), listings.collect()));
-        let (is_own_new, are_listings_new) = (*own != last_own, self.search.last_sources.1 != last_listings);
+        let is_own_new = *own != last_own;
+        let are_listings_new = self.search.last_sources.1 != last_listings;
         let is_outdated = |lists: &PeerLists| {
             let names_others = lists.heard.wants_peers || !lists.heard.sought.is_empty();
             is_own_new

@@ -80,7 +80,8 @@ impl Engine {
     }
 
     fn choose_relays(&mut self, shards: &mut [Shard], at_ms: u64, host: u32) {
-        let (heard_at, peer) = (self.relays_of(host), self.peer(host));
+        let heard_at = self.relays_of(host);
+        let peer = self.peer(host);
         let own = self.own_relays.entry(host).or_default();
         let order = own.home.map_or_else(|| RelayOrder::of_key(&peer), RelayOrder::of_area);
         let all = || self.shared.relays.iter().map(|relay| relay.key);

@@ -52,7 +52,8 @@ impl Relays {
         let start = |(number, GroupRelay { key, .. }): (u8, &GroupRelay)| {
             let identity = SigningKey::from_bytes(&[number; 32]);
             let keys = Keys { role: None, identity, transport: None, lost: false, new_host: false };
-            let (config, signatures) = (Arc::clone(&shared.config), Arc::clone(&shared.signatures));
+            let config = Arc::clone(&shared.config);
+            let signatures = Arc::clone(&shared.signatures);
             let mut market = Marketplace::new_with(config, keys, [number; 32], now, signatures).ok()?;
             for partner in shared.relays.iter().filter(|other| other.key != *key) {
                 market.peer_keeps_mail(now, partner.key);

@@ -12,6 +12,8 @@ TEXTS = {2: ("text", 600), 7: ("pickup", 200), 8: ("drop", 200)}
 STEPS = {1: "proposes", 2: "agrees", 3: "declines"}
 PASSENGER = {0: "not-aboard", 1: "aboard", 2: "alighted"}
 PAYMENT = record([f("version", one_of(1)), f("paid", upto(1_024)), opt("payee", upto(1_024))], "P26.7")
+REFUNDED_NOTES = [f("paid", upto(1_024)), f("before_refund", upto(1_024)), opt("payee", upto(1_024))]
+REFUNDED_PAYMENT = record([f("format", one_of(4)), *REFUNDED_NOTES], "P26.7")
 CHANGE = record([f("format", one_of(2)), f("change", upto(1_024)), f("answer", upto(1_024))], "P30.10")
 CORRECTION_NOTES = {"drivers": ("driver", "rider"), "riders": ("rider", "driver"), "claim": ("driver", "rider")}
 CORRECTION = record([f("format", one_of(3)), *(opt(name, upto(1_024)) for name in CORRECTION_NOTES)], "P35.6")
@@ -118,13 +120,21 @@ def check_payment(encoded, receipt):
         need(content and wanted in content, "P26.7", f"no {wanted} note")
         return note, content
 
-    file, code = PAYMENT(canonical(encoded)), None
+    elements, code = canonical(encoded), None
+    has_refund = isinstance(elements, list) and elements[:1] == [4]
+    file = (REFUNDED_PAYMENT if has_refund else PAYMENT)(elements)
     note, paid = drivers(file["paid"], "paid")
+    method = None if paid.get("of") == "refund" else paid["method"]
+    if has_refund:
+        earlier, payment = drivers(file["before_refund"], "paid")
+        follows = earlier["counter"] < note["counter"] and payment["paid"] == paid["paid"]
+        need(follows and method is None and payment.get("of") != "refund", "P26.7", "no refund of that payment")
+        method = payment["method"]
     if file["payee"] is not None:
         payee, content = drivers(file["payee"], "payee")
         need(payee.id.hex() == paid["to"], "P26.7", "another payee")
         code = content["payee"]
-    facts = {"amount": paid["paid"], "currency": receipt["currency"], "method": paid["method"]}
+    facts = {"amount": paid["paid"], "currency": receipt["currency"], "method": method}
     return facts | {"at": note["issued"], "payee": code}
 
 

@@ -181,7 +181,8 @@ fn payment(input: &mut Input<'_>, verify: Verifier<'_>) -> Checked {
         NoteContent::Paid { amount, method, payee }
     };
     let paid = signed(input, 2, &paid).bytes().clone();
-    let mut bytes = Payment { paid, payee: shown.map(|note| note.bytes().clone()) }.encode();
+    let mut bytes =
+        Payment { paid, before_refund: None, payee: shown.map(|note| note.bytes().clone()) }.encode();
     if input.chance(128) {
         bytes = mutated(&bytes, payees[1].bytes(), input);
     }

@@ -163,7 +163,11 @@ impl Office {
         let correction =
             notes.flatten().find(|note| *note.signer() == facts.rider).map(|note| note.body().counter);
         let balance = hailmesh_coop::balance::serialize(&account.balance, serde_json::value::Serializer);
-        let mut payments = proof.notes.iter().map(|note| Payment { paid: note[..].into(), payee: None });
+        let mut payments = proof.notes.iter().map(|note| Payment {
+            paid: note[..].into(),
+            before_refund: None,
+            payee: None,
+        });
         let payment = payments.rfind(|payment| payment.verify(&facts).is_ok());
         let update = sqlx::query(
             "UPDATE complaint \

@@ -185,7 +185,31 @@ fn verified(bytes: &[u8], ride: &ReceiptFacts) -> Result<CorrectionFacts, Decode
 
 fn corrected_payment() -> Payment {
     let paid = sign(DRIVER, note(DRIVER, &paid_again(amount(500), None)));
-    Payment { paid: Arc::clone(paid.bytes()), payee: None }
+    Payment { paid: Arc::clone(paid.bytes()), before_refund: None, payee: None }
+}
+
+/// The driver's note with this counter, in which it has received this much by transfer.
+fn transfer_note(counter: u8, received: u64) -> Arc<[u8]> {
+    let body = Note { counter, ..note(DRIVER, &paid_again(amount(received), None)) };
+    Arc::clone(sign(DRIVER, body).bytes())
+}
+
+/// A file whose note with the counter 1 gives 1.00 of 5.00 back by card.
+fn refunded_payment(before_refund: Option<Arc<[u8]>>) -> Payment {
+    let refund =
+        Note { counter: 1, ..note(DRIVER, &totals(MovementKind::Refund, false, [500, 0, 100], None)) };
+    Payment { paid: Arc::clone(sign(DRIVER, refund).bytes()), before_refund, payee: None }
+}
+
+#[test]
+fn a_refund_does_not_give_its_method_to_the_payment() {
+    let method =
+        |file: Payment| Payment::decode(&file.encode()).unwrap().verify(&ride()).map(|facts| facts.method);
+    assert_eq!(method(refunded_payment(Some(transfer_note(0, 500)))).unwrap(), Some(PaymentMethod::Transfer));
+    assert_eq!(method(refunded_payment(None)).unwrap(), None);
+    for other in [transfer_note(2, 500), transfer_note(0, 400), refunded_payment(None).paid] {
+        assert_eq!(method(refunded_payment(Some(other))).unwrap_err().clause, "P26.7");
+    }
 }
 
 #[test]
@@ -296,16 +320,19 @@ fn vectors() {
     let invalid = bad_files()
         .into_iter()
         .map(|(name, file, clause)| json!({ "name": name, "receipt": receipt, "correction": hex(file), "clause": clause }));
-    let paid = corrected_payment().verify(&ride).unwrap();
-    assert_eq!(paid.amount.amount, amount(500));
-    let facts = json!({
-        "amount": 500, "currency": paid.amount.currency.as_str(), "method": paid.method.name(),
-        "at": paid.at.as_millis(), "payee": null,
+    let files = [corrected_payment(), refunded_payment(None), refunded_payment(Some(transfer_note(0, 500)))];
+    let payments = files.map(|file| {
+        let paid = file.verify(&ride).unwrap();
+        assert_eq!(paid.amount.amount, amount(500));
+        let facts = json!({
+            "amount": 500, "currency": paid.amount.currency.as_str(), "method": paid.method.map(PaymentMethod::name),
+            "at": paid.at.as_millis(), "payee": null,
+        });
+        json!({ "receipt": receipt, "payment": hex(file.encode()), "facts": facts })
     });
-    let payment = json!({ "receipt": receipt, "payment": hex(corrected_payment().encode()), "facts": facts });
     let all = json!({
         "notes": Value::from_iter(notes), "refused": Value::from_iter(refused),
-        "valid": Value::from_iter(valid), "invalid": Value::from_iter(invalid), "payments": [payment],
+        "valid": Value::from_iter(valid), "invalid": Value::from_iter(invalid), "payments": payments,
     });
     golden("corrections.json", &all);
 }

@@ -99,7 +99,11 @@ fn malformed() -> Vec<(&'static str, Note, &'static str)> {
 }
 
 fn file(paid: &Verified<Note>, payee: Option<&Verified<Note>>) -> Payment {
-    Payment { paid: Arc::clone(paid.bytes()), payee: payee.map(|payee| Arc::clone(payee.bytes())) }
+    Payment {
+        paid: Arc::clone(paid.bytes()),
+        before_refund: None,
+        payee: payee.map(|payee| Arc::clone(payee.bytes())),
+    }
 }
 
 fn good_payments() -> Vec<(&'static str, Payment)> {
@@ -136,7 +140,11 @@ fn bad_payments() -> Vec<(&'static str, Payment, &'static str)> {
         ("paid in another network", file(&Verified::sign(&key(DRIVER), main, cash), None)),
     ];
     let mut all: Vec<_> = wrong.into_iter().map(|(name, payment)| (name, payment, "P26.7")).collect();
-    all.push(("a forged signature", Payment { paid: forged.into(), payee: None }, "P2.5"));
+    all.push((
+        "a forged signature",
+        Payment { paid: forged.into(), before_refund: None, payee: None },
+        "P2.5",
+    ));
     all
 }
 
@@ -260,7 +268,7 @@ fn vectors() {
     let valid = good_payments().into_iter().map(|(name, payment)| {
         let PaymentFacts { amount, method, at, payee, .. } = verified(&payment.encode()).expect(name);
         let facts = json!({
-            "amount": amount.amount.minor(), "currency": amount.currency.as_str(), "method": method.name(),
+            "amount": amount.amount.minor(), "currency": amount.currency.as_str(), "method": method.map(PaymentMethod::name),
             "at": at.as_millis(), "payee": payee.map(|code| code.0),
         });
         json!({ "name": name, "receipt": receipt, "payment": hex(payment.encode()), "facts": facts })

@@ -8,8 +8,8 @@ use hailmesh_node::home::read_within;
 use hailmesh_pay::Payee;
 use hailmesh_types::{FileLimit, Money, PublicKey, plain_text, visible};
 use hailmesh_wire::{
-    ChangeFacts, ChangeProof, CorrectionFacts, CorrectionProof, DecodeError, Payment, PaymentFacts, Receipt,
-    RideAccount, RideEnding,
+    ChangeFacts, ChangeProof, CorrectionFacts, CorrectionProof, DecodeError, Payment, PaymentFacts,
+    PaymentMethod, Receipt, RideAccount, RideEnding,
 };
 use serde::{Deserialize, Deserializer};
 use serde_json::{Value, json};
@@ -195,7 +195,7 @@ impl Checked {
         let (mut document, (payee, is_damaged)) = (receipt_report::document(&self.proof), self.payee());
         let money = |sum: &Money| json!({ "amount": sum.amount.minor(), "currency": sum.currency.as_str() });
         if let Some(PaymentFacts { amount, method, .. }) = &self.payment {
-            document["payment"] = json!({ "amount": money(amount), "method": method.name(), "payee": payee, "payee_damaged": is_damaged });
+            document["payment"] = json!({ "amount": money(amount), "method": method.map(PaymentMethod::name), "payee": payee, "payee_damaged": is_damaged });
         }
         if let Some(owed) = self.account.as_ref().and_then(|account| account.owed) {
             document["owed"] = money(&owed.total);
@@ -259,10 +259,9 @@ impl Checked {
             }
         });
         let paid = self.payment.as_ref().zip(self.paid_account()).into_iter().flat_map(|(paid, account)| {
-            let how = match account.refunded() {
-                Some(refunded) => format!(", and has given {refunded} back"),
-                None => format!(" by {}", paid.method),
-            };
+            let method = paid.method.map(|method| format!(" by {method}"));
+            let refund = account.refunded().map(|refunded| format!(", and has given {refunded} back"));
+            let how: String = method.into_iter().chain(refund).collect();
             let tip = (account.tip.amount.minor() > 0).then(|| format!("{} of that is a tip.", account.tip));
             let balance =
                 account.balance.in_words(None).map(|words| format!("The balance by these files: {words}."));

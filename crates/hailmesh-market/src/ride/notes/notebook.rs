@@ -8,7 +8,9 @@ use std::sync::Arc;
 
 use hailmesh_types::{Amount, Duration, StatementId, Text, Timestamp};
 use hailmesh_wire::route::{Progress, RouteNote};
-use hailmesh_wire::{Balance, CorrectionStep, MoneyNotes, Note, NoteContent, RideEnding, Signed};
+use hailmesh_wire::{
+    Balance, CorrectionStep, MoneyNotes, MovementKind, Note, NoteContent, RideEnding, Signed,
+};
 
 use crate::journal::{Record, SecretPurpose};
 use crate::order::{RideOrder, Waypoint};
@@ -77,6 +79,17 @@ impl Notebook {
     pub(super) fn paid(&self) -> Option<&Entry> {
         let last = self.entries.iter().rev().find_map(|entry| Some((entry, entry.content.payment()?)));
         last.filter(|(_, totals)| totals.received > Amount::ZERO).map(|(entry, _)| entry)
+    }
+
+    /// The driver's last record of a payment, if the record of a refund has followed it.
+    pub(super) fn paid_before_refund(&self) -> Option<&Entry> {
+        let last = self.paid()?.content.payment().filter(|totals| totals.kind == MovementKind::Refund)?;
+        let is_payment = |entry: &&Entry| {
+            entry.content.payment().is_some_and(|totals| {
+                totals.kind == MovementKind::Payment && totals.received == last.received
+            })
+        };
+        self.entries.iter().rfind(is_payment)
     }
 
     /// The envelope by which a side has signed a proposal.

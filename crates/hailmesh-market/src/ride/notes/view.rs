@@ -157,9 +157,11 @@ pub(crate) fn notes_of(
             NoteContent::Payee(code) => Some(Private(code.clone())),
             _ => None,
         }),
-        payment: book
-            .paid()
-            .map(|entry| Payment { paid: envelope(entry), payee: book.payee().map(envelope) }),
+        payment: book.paid().map(|entry| Payment {
+            paid: envelope(entry),
+            before_refund: book.paid_before_refund().map(envelope),
+            payee: book.payee().map(envelope),
+        }),
         correction: correction_proof(agreement, &book),
         push: None,
         live: None,

@@ -220,3 +220,19 @@ fn a_rider_cannot_make_the_driver_forget_what_was_driven_by_two_changes() {
     let [change, _] = pair.routes(|it| it.change);
     assert_eq!(change.map(|it| (it.state, it.own_total.is_some())), Some((ChangeState::Pending, true)));
 }
+
+#[test]
+fn the_stops_before_each_change_stay_in_the_itinerary() {
+    let mut pair = on_board(&[PHARMACY, AIRPORT], THERE, AcceptMode::Ask);
+    for (number, route) in [(1, NewRoute::new(vec![named(HERE)], None)), (2, to(NEAR))] {
+        pair.world.execute(pair.driver, RouteCommand::Passed(pair.at_driver, 1)).unwrap();
+        pair.world.run(1_000);
+        pair.change(route);
+        pair.answer_change(RouteCommand::Accept, number).unwrap();
+    }
+    pair.send_plain_bill();
+    pair.restart_both();
+    for stops in pair.routes(|route| (route.earlier_stops, route.via)) {
+        assert_eq!(stops, (vec![named(PHARMACY), named(HERE)], Vec::new()));
+    }
+}

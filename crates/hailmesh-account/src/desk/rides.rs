@@ -87,7 +87,12 @@ impl RideCopy {
         ] {
             self.replace(path, name, Value::Null);
         }
-        for (path, name) in [("/messages", "items"), ("/itinerary", "via"), ("/itinerary", "change/via")] {
+        for (path, name) in [
+            ("/messages", "items"),
+            ("/itinerary", "earlier_stops"),
+            ("/itinerary", "via"),
+            ("/itinerary", "change/via"),
+        ] {
             self.replace(path, name, json!([]));
         }
         self.replace("/itinerary", "to/label", json!(""));

@@ -17,6 +17,7 @@ pub fn itinerary_json(route: &Itinerary, pickup_at: Option<Timestamp>) -> Itiner
     ItineraryJson {
         stops: route.stops,
         pickup_at: pickup_at.map(time),
+        earlier_stops: route.earlier_stops.iter().map(waypoint_json).collect(),
         via: route.via.iter().map(waypoint_json).collect(),
         passed: route.passed,
         at_stop: route.is_at_stop,

@@ -64,6 +64,9 @@ pub struct ItineraryJson {
     pub stops: usize,
     /// When the passenger is ready, if a desk has booked the ride.
     pub pickup_at: Option<String>,
+    /// The stops that the car had passed before the change in force. The fare includes them, and they precede `via`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub earlier_stops: Vec<WaypointJson>,
     /// The stops, also those that are passed. A driver has them from boarding on.
     pub via: Vec<WaypointJson>,
     /// How many of them are passed.

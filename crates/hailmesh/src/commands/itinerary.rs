@@ -105,6 +105,7 @@ fn from_now(at: Timestamp) -> String {
 pub(super) fn fields(route: &ItineraryJson) -> Vec<(&'static str, String)> {
     let booked = route.pickup_at.as_ref().and_then(|at| at.parse().ok());
     let mut lines = Vec::from_iter(booked.map(|at| ("booked for", from_now(at))));
+    lines.extend(route.earlier_stops.iter().map(|stop| ("passed stop", place(stop))));
     lines.extend(stop_count(route.stops).filter(|_| route.via.is_empty()).map(|count| ("on the way", count)));
     for (at, stop) in route.via.iter().enumerate() {
         lines.push((if at < route.passed { "passed stop" } else { "stop" }, place(stop)));

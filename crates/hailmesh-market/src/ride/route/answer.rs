@@ -70,7 +70,7 @@ impl RidesView<'_> {
         let path = agreement.stated_path(change)?;
         let (dist, ride_time) = self.estimator.estimate_path(
             &path.points,
-            path.stops,
+            path.stop_count(),
             agreement.request.body().class,
             agreement.request.body().issued,
         );
@@ -83,8 +83,12 @@ impl RidesView<'_> {
         let here = self.whereabouts.here().filter(|here| agreement.boarded_at.is_some_and(|at| here.at > at));
         let here = here.map_or(places.from.0, |here| here.point.0);
         let path = agreement.path_to(agreement.progress())?.then(here, &places);
-        let (dist, ride_time) =
-            self.estimator.estimate_path(&path.points, path.stops, class, agreement.request.body().issued);
+        let (dist, ride_time) = self.estimator.estimate_path(
+            &path.points,
+            path.stop_count(),
+            class,
+            agreement.request.body().issued,
+        );
         let (more_m, more_time) = self.unexplained(agreement).unwrap_or_default();
         let own_total = agreement.total_for(dist + more_m, ride_time.saturating_add(more_time))?;
         let ahead = path.points.get(path.points.len().checked_sub(places.via.len() + 2)?..)?;

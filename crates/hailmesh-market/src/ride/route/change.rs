@@ -82,7 +82,7 @@ impl RidesView<'_> {
         let path = behind.then(from, &places);
         let (dist, ride_time) = self.estimator.estimate_path(
             &path.points,
-            path.stops,
+            path.stop_count(),
             agreement.request.body().class,
             agreement.request.body().issued,
         );

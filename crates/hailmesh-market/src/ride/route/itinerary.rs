@@ -46,7 +46,9 @@ impl Agreement {
     /// What follows from its records.
     pub(crate) fn itinerary(&self) -> Itinerary {
         let (in_force, progress) = (self.change_in_force(), self.progress());
+        let behind = in_force.and_then(|change| self.path_to(change.terms.after));
         Itinerary {
+            earlier_stops: behind.map(|path| path.stops).unwrap_or_default(),
             stops: if in_force.is_some() { self.stops().len() } else { self.request.body().ext.stop_count() },
             via: self.stops().to_vec(),
             passed: progress.passed.into(),

@@ -49,8 +49,8 @@ pub(super) struct Draft {
 /// A ride from its pickup on.
 pub(super) struct Path {
     pub(super) points: Vec<GeoPoint>,
-    /// How many of them are stops. At the others in between, the route has changed.
-    pub(super) stops: u32,
+    /// Those of them that are stops. At the others in between, the route has changed.
+    pub(super) stops: Vec<Waypoint>,
 }
 
 impl Path {
@@ -61,9 +61,13 @@ impl Path {
         }
         for stop in stops {
             self.points.push(stop.point.0);
-            self.stops += 1;
+            self.stops.push(stop.clone());
         }
         self
+    }
+
+    pub(super) fn stop_count(&self) -> u32 {
+        self.stops.len().try_into().unwrap_or(u32::MAX)
     }
 
     /// The whole ride, if it goes on from there to these places.

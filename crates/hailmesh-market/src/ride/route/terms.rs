@@ -125,7 +125,7 @@ impl Agreement {
     pub(super) fn path_to(&self, progress: Progress) -> Option<Path> {
         let passed = ..usize::from(progress.passed);
         if progress.route == 0 {
-            let start = Path { points: Vec::new(), stops: 0 };
+            let start = Path { points: Vec::new(), stops: Vec::new() };
             return Some(start.over(self.pickup()?.point, self.route.stops.get(passed)?));
         }
         let change = self.route.change(progress.route)?;

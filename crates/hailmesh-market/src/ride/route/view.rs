@@ -11,6 +11,8 @@ use crate::order::Waypoint;
 pub struct Itinerary {
     /// How many stops the ride has. A driver knows that before it knows where they are.
     pub stops: usize,
+    /// The stops that the car had passed before the change in force. The fare includes them, and they precede `via`.
+    pub earlier_stops: Vec<Waypoint>,
     /// The stops in force, with those that are passed.
     pub via: Vec<Waypoint>,
     /// How many stops are behind the car.

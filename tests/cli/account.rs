@@ -142,6 +142,16 @@ fn a_surplus_after_a_correction_is_owed_back_and_is_no_tip() {
         town.feeds(side, |entry| entry["refund_confirmed"] == true && entry["balance"]["state"] == "settled");
     }
     assert_eq!(town.earnings(), [800, 0, 0, 0]);
+    town.says("rider", "ride receipt --out refunded");
+    assert_eq!(town.place.json(0, &["verify", "refunded"])["payment"]["method"], "card");
+    assert!(town.says("rider", "verify refunded").contains("12.00 EUR by card, and has given 4.00 EUR back"));
+}
+
+#[test]
+fn a_ride_without_a_sum_is_not_called_free() {
+    let town = Town::new("no-sum");
+    town.board();
+    assert!(town.says("rider", "ride pay").contains("no final sum yet"));
 }
 
 #[test]

@@ -1065,6 +1065,7 @@ export interface ItineraryJson {
   at_stop: boolean;
   can_change: boolean;
   change?: ChangeJson | null;
+  earlier_stops?: WaypointJson[];
   for_passenger: boolean;
   has_proof: boolean;
   passed: number;
@@ -1128,6 +1129,7 @@ export interface RideDetailsJson {
   asking: boolean;
   at_pickup: boolean;
   bill?: BillJson | null;
+  bill_with_extra?: BillJson | null;
   boarding?: string;
   cancel_free_until?: string | null;
   car_area?: CarAreaJson | null;

@@ -6,8 +6,8 @@ use hailmesh_market::{
 };
 use hailmesh_types::Amount;
 use hailmesh_wire::{
-    Confirm, CorrectionNote, CorrectionStep, Note, NoteContent, PaymentMethod, RideAccount, RideEnding,
-    RideState, Verified,
+    Balance, Confirm, CorrectionNote, CorrectionStep, Note, NoteContent, PaymentMethod, RideAccount,
+    RideEnding, RideState, Verified,
 };
 
 use crate::ride::Pair;
@@ -249,6 +249,102 @@ fn a_driver_corrects_a_payment_takes_it_back_and_records_it_again() {
     let facts = receipt(&pair.world, pair.rider, pair.ride).verify(&[]).unwrap();
     let proof = pair.world.notes(pair.rider, pair.ride).unwrap().payment.unwrap();
     assert_eq!(proof.verify(&facts).unwrap().amount, usd(total));
+}
+
+#[test]
+fn a_toll_that_is_paid_after_its_bill_has_run_out_is_no_tip() {
+    // Without an answer, the bill is sent again without the toll after two minutes.
+    for (is_rider_off, wait_ms, tip) in [(true, 0, 0), (true, 6 * MINUTE_MS, 0), (false, 6 * MINUTE_MS, 100)]
+    {
+        let mut pair = Pair::new(121, |_| {});
+        let total = pair.bill_with_toll();
+        if is_rider_off {
+            pair.world.freeze(pair.rider);
+        }
+        pair.world.run(wait_ms);
+        if wait_ms == 0 {
+            pair.drive(Action::EndAlone).unwrap();
+        }
+        pair.drive(|ride| NoteCommand::Paid(ride, cents(total + tip), PaymentMethod::Cash).into()).unwrap();
+        if is_rider_off {
+            pair.revive(pair.rider);
+        }
+        pair.world.run(2_000);
+        pair.restart_both();
+        let facts = receipt(&pair.world, pair.driver, pair.at_driver).verify(&[]).unwrap();
+        let notes = pair.world.notes(pair.driver, pair.at_driver).unwrap();
+        let payment = notes.payment.unwrap();
+        let envelopes =
+            notes.correction.iter().flat_map(|proof| proof.envelopes()).chain([&payment.paid[..]]);
+        let proven = RideAccount::of_receipt(&facts, envelopes).unwrap();
+        for account in pair.both_accounts().into_iter().chain([proven]) {
+            let earned = account.earned_sum().unwrap();
+            assert_eq!((earned.total, earned.extras, account.tip), (usd(total), cents(200), usd(tip)));
+            assert!(account.is_paid() && account.is_income_unsigned(), "{account:?}");
+        }
+    }
+}
+
+#[test]
+fn a_surplus_stays_a_tip_if_it_is_promised_or_less_than_the_toll_or_the_toll_is_declined() {
+    for (promised, surplus, declines) in [(200, 200, false), (0, 100, false), (0, 200, true)] {
+        let mut pair = Pair::new(121, |_| {});
+        let fare = pair.bill_with_toll() - 200;
+        if declines {
+            pair.ride(Action::Decline).unwrap();
+            pair.world.run(2_000);
+        }
+        let without_toll = Completion { extra: Some(Amount::ZERO), ..Completion::default() };
+        pair.drive(|ride| Action::Complete(ride, without_toll)).unwrap();
+        pair.world.run(2_000);
+        if pair.state() != RideState::Completed {
+            pair.ride(accepting(fare)).unwrap();
+        }
+        pair.ride(|ride| NoteCommand::Tip(ride, cents(promised)).into()).unwrap();
+        pair.world.run(2_000);
+        pair.drive(|ride| NoteCommand::Paid(ride, cents(fare + surplus), PaymentMethod::Cash).into())
+            .unwrap();
+        pair.assert_fare(FareBasis::Agreed, fare);
+        assert_eq!(pair.both_accounts().map(|account| account.tip), [usd(surplus); 2]);
+    }
+}
+
+#[test]
+fn a_corrected_payment_that_includes_the_toll_claims_it_too() {
+    let mut pair = Pair::new(121, |_| {});
+    let total = pair.bill_with_toll();
+    pair.world.run(6 * MINUTE_MS);
+    pair.drive(|ride| NoteCommand::Paid(ride, cents(total - 200), PaymentMethod::Cash).into()).unwrap();
+    pair.drive(|ride| NoteCommand::CorrectPayment(ride, cents(total), PaymentMethod::Cash).into()).unwrap();
+    pair.assert_fare(FareBasis::Claim, total);
+    assert_eq!(pair.both_accounts().map(|account| (account.tip, account.is_paid())), [(usd(0), true); 2]);
+}
+
+#[test]
+fn a_denial_after_the_fare_is_signed_is_a_proposal_and_its_refusal_leaves_the_fare() {
+    for agrees in [false, true] {
+        let mut pair = Pair::silent_at_the_pickup();
+        let fare = pair.world.view(pair.rider, pair.ride).fare.unwrap().0.minor();
+        pair.ride(|ride| Action::AnswerBoarding(ride, true)).unwrap();
+        pair.ride(Action::EndAsAgreed).unwrap();
+        pair.revive(pair.driver);
+        pair.drive(|ride| NoteCommand::Paid(ride, cents(fare), PaymentMethod::Cash).into()).unwrap();
+        pair.world.run(2_000);
+        assert!(!pair.both_details()[1].is_on_riders_word);
+        pair.ride(|ride| Action::AnswerBoarding(ride, false)).unwrap();
+        pair.world.run(2_000);
+        assert_eq!(pair.both_details()[0].corrections.asked, Some(RideEnding::NO_RIDE));
+        pair.drive(|ride| if agrees { accepting(0)(ride) } else { Action::Decline(ride) }).unwrap();
+        pair.world.run(2_000);
+        pair.restart_both();
+        let (state, balance) = if agrees {
+            (RideState::Cancelled, Balance::DriverOwes(usd(fare)))
+        } else {
+            (RideState::Completed, Balance::Settled)
+        };
+        assert_eq!([pair.state(), pair.world.state(pair.driver, pair.at_driver).unwrap()], [state; 2]);
+        assert_eq!(pair.both_accounts().map(|account| account.balance), [balance; 2]);
+    }
 }
 
 #[test]

@@ -402,6 +402,7 @@ pub(crate) fn details_json(ride: &RideView, trip: Trip, reveal: bool) -> RideDet
         objections: details.objections.iter().map(Objection::message).collect(),
         bill: details.bill.map(parts),
         unsigned_bill: details.unsigned_bill.map(parts),
+        bill_with_extra: details.bill_with_extra.map(parts),
         boarding: details.boarding.name().to_owned(),
         unconfirmed: details.is_unconfirmed,
         metered: details.is_metered,

@@ -56,6 +56,10 @@ pub struct RideDetailsJson {
     pub overdue_at: Option<String>,
     /// What the driver's last bill is made of, if the ride has ended without the rider's signature of it.
     pub unsigned_bill: Option<BillJson>,
+    /// This driver's bill with an extra, if the rider has left it unanswered and a bill without the extra has followed.
+    /// A payment of its total claims the extra again.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub bill_with_extra: Option<BillJson>,
     /// Whether this driver has begun the ride on its own word, and the rider's node has not confirmed that.
     #[serde(default)]
     pub unconfirmed: bool,

@@ -47,7 +47,11 @@ impl Agreement {
     pub(crate) fn boarding(&self) -> Boarding {
         if let Some(ending) = self.corrected_ending() {
             if ending.took_place { Boarding::Proven } else { Boarding::No }
-        } else if self.is_code_shown() || self.is_cosigned() || self.is_confirmed() {
+        } else if self.is_code_shown()
+            || self.is_cosigned()
+            || self.is_confirmed()
+            || self.has_conceded_fare()
+        {
             Boarding::Proven
         } else if !self.has_drivers_word() {
             Boarding::No

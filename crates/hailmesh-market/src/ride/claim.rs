@@ -4,7 +4,9 @@
 //! against it (E8). So it agrees by a note.
 
 use hailmesh_types::{Amount, Role, Timestamp};
-use hailmesh_wire::{EndReason, Kind, NoteContent, Outcome, Release, RideAccount, RideState, StatedSums};
+use hailmesh_wire::{
+    BillParts, Complete, EndReason, Kind, NoteContent, Outcome, Release, RideAccount, RideState, StatedSums,
+};
 
 use super::agreement::{Agreement, decoded};
 use super::boarding::Boarding;
@@ -26,9 +28,6 @@ impl Agreement {
     }
 
     pub(super) fn stated_sums(&self) -> StatedSums {
-        let release =
-            self.last_statement(Kind::Release, self.role() == Role::Rider).and_then(decoded::<Release>);
-        let conceded = release.map(|it| (it.body().fee, it.body().outcome == Outcome::CompletedUnilateral));
         StatedSums {
             fare: self.money(self.fare()),
             cash_step: self.request.body().ext.cash_step(),
@@ -37,8 +36,30 @@ impl Agreement {
             bill: self.complete.as_ref().map(|bill| self.parts(bill.body())),
             is_cosigned: self.is_cosigned(),
             claim: self.stated_claim().filter(|_| !self.has_claim_lapsed()),
-            conceded: conceded.filter(|(fee, _)| *fee > Amount::ZERO),
+            conceded: self.conceded(),
         }
+    }
+
+    /// What the rider's RELEASE concedes, and whether that is the fare and not a fee.
+    fn conceded(&self) -> Option<(Amount, bool)> {
+        let release = decoded::<Release>(self.last_statement(Kind::Release, self.role() == Role::Rider)?)?;
+        let Release { fee, outcome, .. } = *release.body();
+        (fee > Amount::ZERO).then_some((fee, outcome == Outcome::CompletedUnilateral))
+    }
+
+    /// This driver's bill with an extra, if the rider has left it unanswered and a bill without the extra has followed.
+    /// A correction takes its place.
+    pub(crate) fn bill_with_dropped_extra(&self) -> Option<BillParts> {
+        let last = self.complete.as_ref().filter(|_| self.money.corrections.is_empty())?;
+        let bills = self.own_statements().filter(|stored| stored.kind == Kind::Complete);
+        let before = bills.take_while(|stored| stored.id != last.id()).last()?;
+        let bill = self.parts(decoded::<Complete>(before)?.body());
+        let is_dropped = bill.extra.amount > Amount::ZERO
+            && self.parts(last.body()).extra.amount == Amount::ZERO
+            && !self.disputes(false).any(|dispute| dispute.body().about == before.id)
+            && !self.notebook().is_withdrawn(&before.id);
+        let has_ridden = self.ended.is_none() || self.state() == RideState::Completed;
+        (is_dropped && has_ridden).then_some(bill)
     }
 
     /// What the driver's VOID names, unless the rider has co-signed a bill after all.
@@ -83,7 +104,7 @@ impl Agreement {
 
     /// Whether the rider has signed the fare as it ended the ride without its driver (P8.18).
     pub(crate) fn has_conceded_fare(&self) -> bool {
-        self.stated_sums().conceded.is_some_and(|(_, is_fare)| is_fare)
+        self.conceded().is_some_and(|(_, is_fare)| is_fare)
     }
 
     /// P34.2: whether the driver has ended the ride for its next one, and the rider has yet to answer the bill.

@@ -65,6 +65,9 @@ pub struct RideDetails {
     pub pickup_away_m: Option<u32>,
     /// What the last bill is made of, if the ride has ended without the rider's signature of it.
     pub unsigned_bill: Option<BillParts>,
+    /// This driver's bill with an extra, if the rider has left it unanswered and a bill without the extra has followed.
+    /// A payment of its total claims the extra again (P35.5).
+    pub bill_with_extra: Option<BillParts>,
     /// Whether this driver has begun the ride on its own word, and the rider's node has not confirmed that (P8.19).
     pub is_unconfirmed: bool,
     /// Whether a code that this driver has typed waits for the rider's node.
@@ -221,7 +224,9 @@ impl Agreement {
             },
             fare: Some(self.fare_shown()),
             corrections: self.corrections_shown(),
-            is_on_riders_word: self.rests_on_riders_word(),
+            is_on_riders_word: self.rests_on_riders_word()
+                && !self.is_fare_signed()
+                && !self.has_conceded_fare(),
             settled,
             declined_bills,
             unsigned_bill: self
@@ -231,6 +236,7 @@ impl Agreement {
                     bill.is_none() && self.money.corrections.signed().or(self.claimed_proposal()).is_none()
                 })
                 .map(|bill| self.parts(bill.body())),
+            bill_with_extra: self.bill_with_dropped_extra(),
             is_unconfirmed,
             is_code_waiting: self.is_firm() && self.typed_code().is_some(),
             is_cancelled_by_user: self.is_cancelled_by_user(),

@@ -40,7 +40,9 @@ pub struct OtherCar {
 
 /// The car that an ended ride shows: the one that most certainly had the passenger, or else the last.
 pub(super) fn car_with_passenger<'a>(cars: impl Iterator<Item = &'a Agreement>) -> Option<&'a Agreement> {
-    cars.max_by_key(|agreement| (agreement.boarding(), agreement.slot()))
+    cars.max_by_key(|agreement| {
+        (agreement.boarding(), !agreement.is_denied_after_signing(), agreement.slot())
+    })
 }
 
 impl Agreement {

@@ -34,6 +34,19 @@ impl Agreement {
         })
     }
 
+    /// Whether the rider's last word is that the passenger never was in this car.
+    pub(crate) fn is_word_taken_back(&self) -> bool {
+        self.riders_word.is_some_and(|(said, _)| said == PassengerState::NotAboard)
+    }
+
+    /// Whether the boarding counts only because of a signed fare, and the rider has denied it since.
+    pub(crate) fn is_denied_after_signing(&self) -> bool {
+        self.is_word_taken_back()
+            && self.boarding() == Boarding::Proven
+            && !self.is_code_shown()
+            && self.corrected_ending().is_none()
+    }
+
     /// When the rider has confirmed the boarding, by its clock.
     pub(crate) fn confirmed_at(&self) -> Option<Timestamp> {
         self.riders_word.filter(|(said, _)| *said == PassengerState::Aboard).map(|(_, at)| at)

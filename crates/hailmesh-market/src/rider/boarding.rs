@@ -37,8 +37,9 @@ impl Rider {
     /// The passenger is not in this car, and never was. What the rider alone cannot undo, it proposes as a correction.
     pub(crate) fn deny_boarding(&mut self, shared: &mut Shared, slot: SlotRef) -> Result<(), Refusal> {
         let agreement = shared.rides.agreement(&slot).ok_or(Refusal::NoBoardingToAnswer)?;
-        let has_taken_back = agreement.riders_word.is_some_and(|(said, _)| said == PassengerState::NotAboard);
-        if agreement.boarding() == Boarding::No && (agreement.is_wrong_passenger() || has_taken_back) {
+        if agreement.boarding() == Boarding::No
+            && (agreement.is_wrong_passenger() || agreement.is_word_taken_back())
+        {
             return Ok(());
         }
         shared.view().permit_in(slot, PossibleAction::DenyBoarding)?;
@@ -53,10 +54,8 @@ impl Rider {
         {
             self.deny_word(shared, slot)?;
         }
-        let still_counts = |agreement: &Agreement| {
-            agreement.ended.is_some()
-                && (agreement.boarding() != Boarding::No || agreement.has_conceded_fare())
-        };
+        let still_counts =
+            |agreement: &Agreement| agreement.ended.is_some() && agreement.boarding() != Boarding::No;
         if shared.rides.agreement(&slot).is_some_and(still_counts) {
             return shared.rides_mut().correct(slot, Correction::new(Amount::ZERO).took_place(false));
         }
@@ -84,6 +83,7 @@ impl Rider {
         let Some(ride) = shared.rides.agreement(&slot).map(|agreement| agreement.bound.ride) else { return };
         let has_passenger = |agreement: &Agreement| {
             agreement.boarding() == Boarding::Proven
+                && !agreement.is_denied_after_signing()
                 && agreement.word_is_fresh_until(&shared.context).is_none()
         };
         if !shared.rides.cars_beside(slot).any(has_passenger) {

@@ -214,7 +214,12 @@ impl RideAccount {
     /// The sum whose kind and parts the [income](Self::income) has.
     #[must_use]
     pub fn earned_sum(&self) -> Option<Sum> {
-        self.claim().filter(|_| self.is_income_unsigned()).or(self.owed).or(self.claim())
+        let sum = self.claim().filter(|_| self.is_income_unsigned()).or(self.owed).or(self.claim())?;
+        // Only the extras of an unsigned bill can be collected beyond the sum.
+        Some(match self.income().amount.saturating_sub(sum.total.amount) {
+            Amount::ZERO => sum,
+            extras => Sum { total: self.income(), extras: sum.extras.saturating_add(extras), ..sum },
+        })
     }
 
     /// The part of the [income](Self::income) that a taximeter has shown. None for a fare from no taximeter, and a fee.

@@ -100,6 +100,13 @@ impl RideAccount {
         PaymentTotals { received: total, returned: before.returned.min(total), ..totals }
     }
 
+    /// Whether these totals pay for all of an earlier bill that is above what the driver asks now, beside the promised tip.
+    #[must_use]
+    pub fn pays_higher_bill(&self, totals: &PaymentTotals, bill: Amount) -> bool {
+        let for_ride = totals.received.saturating_sub(totals.returned).saturating_sub(self.promised_tip);
+        self.asked() < bill && bill <= for_ride
+    }
+
     /// The one payment that would settle the ride: all that the driver asks, the promised tip, and what it has given back.
     #[must_use]
     pub fn whole_payment(&self) -> Amount {

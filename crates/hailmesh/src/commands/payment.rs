@@ -122,7 +122,12 @@ pub(super) fn print(found: &SelectedRide, payment: &PaymentJson, out: Output) ->
     }
     let Some(account) = payment.account.as_ref().filter(|_| payment.due.is_some() || payment.paid.is_some())
     else {
-        return out.line("nothing is due: the rider has signed no fare and no fee");
+        let is_unknown = payment.account.as_ref().is_some_and(|account| account.due.is_none());
+        return out.line(if is_unknown {
+            "the ride has no final sum yet"
+        } else {
+            "nothing is due: the rider has signed no fare and no fee"
+        });
     };
     let due = payment.rest.as_ref();
     let payee = payment.payee.as_ref().filter(|_| due.is_some());

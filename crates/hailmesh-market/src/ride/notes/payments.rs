@@ -89,6 +89,7 @@ impl RidesMut<'_> {
             // P35.5: a payment is no tip for a ride without a sum, so it states that sum.
             self.correct(slot, Correction::new(amount))?;
         }
+        self.claim_paid_extra(slot, &account.after(entry.kind, amount, entry.method));
         let (_, account) = self.account_of(ride)?;
         self.send_totals(slot, account.after(entry.kind, amount, entry.method))
     }
@@ -102,8 +103,13 @@ impl RidesMut<'_> {
         method: PaymentMethod,
     ) -> Result<(), Refusal> {
         let (slot, account) = self.account_of(ride)?;
+        let verdict = self.view().permit_in(slot, PossibleAction::CorrectPayment);
+        if verdict.is_ok() {
+            self.claim_paid_extra(slot, &account.replacing(kind, total, method));
+        }
+        let (_, account) = self.account_of(ride)?;
         let totals = account.replacing(kind, total, method);
-        match self.view().permit_in(slot, PossibleAction::CorrectPayment) {
+        match verdict {
             Err(Refusal::NoPaymentToCorrect) if kind == MovementKind::Payment => {
                 self.record_movement(ride, MovementEntry::new(kind, method).of(total))
             }
@@ -131,6 +137,15 @@ impl RidesMut<'_> {
             (Ok(()), Some(sum)) if !is_recorded => Err(Refusal::OtherRefund { sum }),
             (verdict, _) => verdict.and_then(|()| self.send_note(slot, NoteContent::RefundConfirmed(total))),
         }
+    }
+
+    /// P35.5: an extra that has left the bill unanswered is no tip once it is paid, so the driver proposes that bill again.
+    fn claim_paid_extra(&mut self, slot: SlotRef, totals: &PaymentTotals) -> Option<()> {
+        let agreement = self.rides.agreement(&slot).filter(|_| totals.kind == MovementKind::Payment)?;
+        let bill = agreement.bill_with_dropped_extra()?;
+        let correction = Correction::new(bill.total.amount).with_extras(bill.extra.amount).took_place(true);
+        let is_paid = agreement.account().pays_higher_bill(totals, bill.total.amount);
+        is_paid.then(|| self.correct(slot, correction).ok())?
     }
 
     fn account_of(&self, ride: RideId) -> Result<(SlotRef, RideAccount), Refusal> {

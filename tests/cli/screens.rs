@@ -54,6 +54,10 @@ scenarios! {
     the_answer_about_an_earlier_car_names_the_fee_and_restores_its_ride: "corrections.py" "a_second_car_that_costs_a_fee";
     both_phones_name_what_is_left_to_pay: "balances.py" "a_part_payment";
     a_driver_gives_money_back_and_the_rider_confirms_that: "balances.py" "a_refund";
+    a_rider_sees_a_debt_until_it_is_settled: "balances.py" "a_debt_after_done";
+    a_toll_that_is_paid_after_its_bill_is_no_tip: "balances.py" "a_toll_after_its_bill";
+    an_unsigned_sum_is_not_shown_as_zero: "balances.py" "a_refund_of_an_unsigned_sum";
+    a_denial_after_a_signed_fare_is_a_proposal: "corrections.py" "a_signed_fare_denied";
     an_unanswered_discount_lowers_the_sum: "balances.py" "an_unanswered_discount";
     each_ride_keeps_its_toll: "balances.py" "a_toll_outlasts_a_reload_and_another_till";
     every_unusual_sum_gets_the_same_question: "balances.py" "unusual_sums";

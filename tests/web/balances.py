@@ -138,6 +138,76 @@ def a_refund(town):
     assert "correct" in verified and "12.00 USD" in verified, verified
 
 
+def a_debt_after_done(town):
+    """A mistyped payment is mended, and the fare is lowered twice after the rider has left its screen."""
+    node, driver, rider = billed(town)
+    driver.press("^Another sum or method")
+    driver.type_sum("2200")
+    driver.press("^Received by card")
+    for phone in (driver, rider):
+        phone.reads(r"\$10.00 counts as a tip")
+    driver.look("balance-surplus")
+    node.run("ride", "correct", "--paid", "12.00")
+    rider.sees("heading", r"^Paid \$12.00")
+    rider.press("^Done")
+    node.run("ride", "correct", "--total", "10.00", "--extra", "3.00")
+    rider.sees("button", r"^The driver owes you \$2.00")
+    rider.page.reload()
+    rider.sees("button", r"^The driver owes you \$2.00")
+    rider.look("balance-debt-home")
+    rider.press("^The driver owes you")
+    receipt = rider.find("article", "Receipt")
+    expect(receipt).to_contain_text(re.compile(r"Corrected fare \$7.00\s*Toll or extra \$3.00\s*Total \$10.00"))
+    node.run("ride", "refund")
+    rider.press(r"^I have got \$2.00 back")
+    expect(receipt).to_contain_text("has confirmed the refund of $2.00")
+    node.run("ride", "correct", "--total", "7.00")
+    node.run("ride", "refund", "--amount", "1.75", "--after", "2.00")
+    expect(receipt).to_contain_text("confirmed the refund of $2.00. The refund of $1.75 is only the driver's word")
+    rider.look("balance-debt-receipt")
+    rider.press(r"^Leave \$1.25 as a tip")
+    expect(receipt).to_contain_text(re.compile(r"Tip, on top \$1.25.*Settled"))
+    rider.press("^Back$")
+    expect(receipt).to_be_hidden()
+    expect(rider.find("button", "^The driver owes you")).to_be_hidden()
+
+
+def a_toll_after_its_bill(town):
+    """The toll is paid although the bill has gone again without it."""
+    node, driver, rider = boarded(town)
+    node.run("ride", "complete", "--extra", "3.00")
+    driver.press("^Send the bill without the toll")
+    rider.press(r"^Agree to \$12.00")
+    driver.sees("heading", "^Collect the fare")
+    driver.look("balance-toll-dropped")
+    driver.press(r"^Received \$15.00 in cash, with the toll")
+    driver.sees("heading", "^Paid")
+    rider.reads(r"Of that, \$3.00 is a toll")
+    rider.look("balance-toll-rider")
+    for phone in (driver, rider):
+        expect(phone.page.get_by_text("as a tip")).to_be_hidden()
+    driver.look("balance-toll-driver")
+    driver.press("^Done")
+    lists(driver, r"\$15.00", r"driver's word \$15.00\s*Toll or extra in that sum \$3.00", "balance-toll")
+
+
+def a_refund_of_an_unsigned_sum(town):
+    node, own, rider = booked(town, "--taximeter", tariff=FLAT)
+    node.run("ride", "board", "--code", rider.boarding_code())
+    rider.sees("heading", "On the way")
+    rider.page.close()
+    own.stop()
+    node.run("ride", "complete", "--meter", "14.00")
+    node.run("ride", "end")
+    node.run("ride", "paid")
+    node.run("ride", "correct", "--total", "9.00")
+    driver = town.app(node, **SMALL)
+    driver.press(r"^\$5.00 to give back")
+    driver.reads(r"^Claimed, not agreed: \$9.00")
+    expect(driver.page.get_by_text("The ride costs")).to_be_hidden()
+    driver.look("balance-unsigned-refund")
+
+
 def an_unanswered_discount(town):
     node, own, rider = booked(town, tariff=FLAT)
     node.run("ride", "board", "--code", rider.boarding_code())
@@ -280,4 +350,5 @@ def an_arrival_far_from_the_pickup(town):
 
 if __name__ == "__main__":
     balances = [a_part_payment, a_refund, an_unanswered_discount, a_toll_outlasts_a_reload_and_another_till]
+    balances += [a_debt_after_done, a_toll_after_its_bill, a_refund_of_an_unsigned_sum]
     main([*balances, unusual_sums, a_sum_that_changes_under_a_finger, an_arrival_far_from_the_pickup], __doc__)

@@ -225,6 +225,32 @@ def a_boarding_taken_back(town):
     rider.reads("It costs nothing")
 
 
+def a_signed_fare_denied(town):
+    """The rider signs the fare of a silent car, and then says that it was not in that car."""
+    node, _, rider = booked(town)
+    node.stop()
+    rider.expand()
+    rider.press("^I am in AA-11")
+    rider.sees("heading", "On the way")
+    rider.expand()
+    rider.press("^Help")
+    rider.press("^End the ride, and agree")
+    node.start()
+    node.watch(lambda event: event.get("state") == "completed", "events", "--after", "0")
+    node.run("ride", "paid")
+    rider.sees("heading", "^Paid")
+    rider.press("^I was not in this car")
+    expect(rider.find("alertdialog", "Were you really not")).to_contain_text("Until then, the fare stands")
+    rider.look("correct-denial-as-proposal")
+    rider.press("^I was not in this car")
+    rider.reads("Your correction waits for an answer")
+    node.watch(lambda event: event.get("code") == "no_ride_asked", "events", "--after", "0")
+    node.run("ride", "decline")
+    rider.reads("was declined")
+    rider.sees("heading", "^Paid")
+    assert node.json("ride", "show")["state"] == "completed"
+
+
 def a_dead_phone_at_the_pickup(town):
     """The passenger rides in a silent car, and looks at the app an hour later. The taximeter shows 24.60."""
     node, own, rider = booked(town, "--taximeter")
@@ -364,6 +390,6 @@ def a_second_car_that_costs_a_fee(town):
 
 
 if __name__ == "__main__":
-    sums = [a_mistyped_sum, a_riders_correction, another_cars_correction]
+    sums = [a_mistyped_sum, a_riders_correction, another_cars_correction, a_signed_fare_denied]
     cars = [a_boarding_taken_back, in_the_earlier_car, a_second_car_that_costs_a_fee]
     main([*sums, *cars, a_dead_phone_at_the_pickup, a_forgotten_ride], __doc__)

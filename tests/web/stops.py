@@ -167,6 +167,7 @@ def whole_ride(rider, driver, verifier):
     rider.sees("heading", f"Pay the driver {re.escape(total)}")
     rider.press("^Receipt")
     rider.reads("Both agreed to a change")
+    expect(rider.find("article", "Receipt")).to_contain_text(re.compile(r"Stops Cedar.* · .*To Maple"))
     look(rider, "change-receipt")
     proven = rider.saved_receipt(verifier)
     assert "change" in proven and total[1:] in proven, proven
@@ -188,6 +189,8 @@ def on_native_nodes(town):
     driver = town.app(car, viewport=SMALL)
     driver.press("Use my position")
     whole_ride(rider, driver, car)
+    shown = car.run("ride", "show")
+    assert shown.count("passed stop") == 2, shown
 
 
 def in_browsers(town):

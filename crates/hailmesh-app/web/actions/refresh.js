@@ -17,7 +17,7 @@ import { isRequest, noteRequestGone } from "./requests.js";
 import { readTill, tillRide } from "./till.js";
 import { useTown } from "./town.js";
 import { paymentTurn, readUnpaid } from "./unpaid.js";
-import { readUnsettled } from "./unsettled.js";
+import { readRefundsDue, readUnsettled } from "./unsettled.js";
 
 /** @import { CoopJson, RideJson } from "../schema.js" */
 /** @import { State } from "../store.js" */
@@ -83,7 +83,7 @@ export async function refresh() {
       askNode("GET /v1/offer/heading"),
     ]);
     assign({ periods: items, hasTaximeter: Boolean(taximeter), heading: heading ?? null });
-  }
+  } else if (!isOpen(state.ride)) await readRefundsDue();
 }
 
 let orderTimer = 0;

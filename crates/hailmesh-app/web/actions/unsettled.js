@@ -1,10 +1,11 @@
-// Rides that wait for their user after their end: for the answer to a correction, or for a driver's sum.
+// Rides that wait for their user after their end: for the answer to a correction, a driver's sum, or a refund.
 import { now } from "../backend.js";
 import { askNode } from "../client.js";
 import { isListed } from "../ride-states.js";
 import { redraw } from "../store.js";
+import { bookedRevisions } from "./booked-ride.js";
 
-/** @import { RideDetailsJson, RideJson } from "../schema.js" */
+/** @import { RideDetailsJson, RideJson, RideSummary } from "../schema.js" */
 
 /** @typedef {{ ride: RideJson, details: RideDetailsJson }} UnsettledRide */
 
@@ -54,4 +55,15 @@ async function read(id) {
   const ride = (isCorrectionAsked(details) || details.lacks_sum) && (await askNode("GET /v1/rides/{id}", { id }));
   if (ride && (isCorrectionAsked(details) || owesSum({ ride, details }))) found.set(id, { ride, details });
   else found.delete(id);
+}
+
+/** The rides whose drivers owe this rider money, newest first. */
+export const refundsDue = { rides: /** @type {RideSummary[]} */ ([]) };
+
+/** A debt has no age limit. What cannot be read now stays as it was. */
+export async function readRefundsDue() {
+  const query = { limit: MAX_RIDES, booked: bookedRevisions() ? true : null };
+  const page = await askNode("GET /v1/rides", { query }).catch(() => null);
+  if (page)
+    refundsDue.rides = page.items.filter(ride => ride.role === "rider" && ride.balance?.state === "driver_owes");
 }

@@ -36,12 +36,12 @@ let draft = { basis: "", entry: newEntry("", {}, ""), isShown: false, isAtBooth:
  * @param {TillRide} record
  */
 function draftOf({ ride }) {
-  const [id, { sum, toll, total }] = [ride.ride_id, presentEnding(ride)];
+  const [id, { sum, toll, currency }] = [ride.ride_id, presentEnding(ride)];
   const basis = `${id} ${sum} ${toll} ${isBillDeclined(ride)}`;
   if (draft.basis === basis) return draft;
   const isUnbilled = !ride.total && !isFee(ride);
   const amounts = { sum, toll: toll || (isUnbilled ? keptToll(id) : 0) };
-  const entry = newEntry(total.currency, amounts, ride.taximeter || !isOpen(ride) ? "sum" : "toll");
+  const entry = newEntry(currency, amounts, ride.taximeter || !isOpen(ride) ? "sum" : "toll");
   if (isUnbilled) entry.onchange = () => keepToll(id, amounts.toll);
   return (draft = { basis, entry, isShown: false, isAtBooth: false });
 }
@@ -93,7 +93,7 @@ export function sumButtons(record, disabled) {
   const [mayBill, mayCorrect] = ["complete", "correct"].map(action => isListed(details, action, false));
   /** @type {(field: "sum" | "toll", label: string, purpose: string, mayChange: boolean) => unknown} */
   const tile = (field, label, purpose, mayChange) => {
-    const text = money({ amount: ending[field], currency: ending.total.currency });
+    const text = ending.total ? money({ amount: ending[field], currency: ending.currency }) : "–";
     if (!mayChange) return fixedSum(label, text);
     const onclick = () => openKeypad(record, field);
     const props = { class: "sum-tile", "aria-label": `${purpose}: ${label} ${text}`, disabled, onclick };

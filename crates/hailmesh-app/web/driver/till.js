@@ -12,7 +12,7 @@ import { collect } from "../actions/unpaid.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { isBillDeclined, isListed, isOpen, isUnderWay } from "../ride-states.js";
-import { accountWords, how, movementRows } from "../ride/balance.js";
+import { accountWords, how, movementRows, tipNote } from "../ride/balance.js";
 import { collectPanel, refundPanel, tollInCash } from "../ride/collect.js";
 import { correctionPanel, presentEnding } from "../ride/correction.js";
 import { contactRow, unread } from "../ride/messages.js";
@@ -152,8 +152,8 @@ function unpaidPart(record, next, disabled) {
 /** @type {(record: TillRide, next: RideJson | null, disabled: boolean) => unknown} */
 function tollPart(record, next, disabled) {
   const { ride, details } = record;
-  const { toll, total } = presentEnding(ride);
-  const [isDesk, price] = [isDeskRide(ride), money({ ...total, amount: toll })];
+  const { toll, currency } = presentEnding(ride);
+  const [isDesk, price] = [isDeskRide(ride), money({ amount: toll, currency })];
   const waiting = isDesk ? t("Waiting for the co-op's desk to agree…") : t("Waiting for the rider to agree…");
   const why = isDesk
     ? t("The desk has to agree to the toll of {price}. The passenger cannot.", { price })
@@ -161,7 +161,7 @@ function tollPart(record, next, disabled) {
   return [
     h("p", { role: "status" }, h("b", { class: "below" }, isCutOff() ? t("Waiting for a connection…") : waiting)),
     toll > 0 && h("small", null, why),
-    ride.silent && isListed(details, "end") && tollInCash(ride, disabled),
+    ride.silent && isListed(details, "end") && tollInCash(ride, ride.total, disabled),
     toll > 0 &&
       isListed(details, "complete") &&
       h("button", { disabled, onclick: () => act(() => sendBill(ride, 0)) }, t("Send the bill without the toll")),
@@ -184,6 +184,7 @@ function paidPart(record, next, disabled) {
       movements.length > 1
         ? movementRows(movements)
         : [t("Paid {how}", how(method)), " ", h("span", { class: "big" }, money(sum))],
+      tipNote(payment?.account),
     ),
     correctPaymentButton(record, disabled),
     ratingForm(ride, details),

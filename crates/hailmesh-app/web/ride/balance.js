@@ -45,3 +45,12 @@ export const movementName = ({ kind, method }) =>
  */
 export const movementRows = movements =>
   movements.map(one => h("p", { class: "row ends" }, movementName(one), " ", h("b", null, money(one.sum))));
+
+/**
+ * Names the tip within the payments of a paid ride, since a mistyped payment makes one too.
+ * @param {AccountJson | null | undefined} account
+ */
+export const tipNote = account =>
+  account?.is_paid &&
+  account.tip.amount > 0 &&
+  h("small", { class: "below" }, t("Of the payment, {tip} counts as a tip.", { tip: money(account.tip) }));

@@ -87,14 +87,19 @@ export function denyButton(ride, details) {
     redraw();
   };
   if (askedId !== ride.ride_id) return h("button", { onclick: () => ask(ride.ride_id) }, t("I was not in this car"));
-  const order = state.order?.ride?.ride_id === ride.ride_id ? state.order : null;
+  // A signed fare or the right code outweighs the rider's word, so the node proposes a correction instead.
+  const isProposal = details?.boarding === "proven" && !details.on_riders_word;
+  const effect = isProposal
+    ? t("The driver is asked to agree that the ride did not take place. Until then, the fare stands.")
+    : t("The driver is told, and you owe nothing.");
+  const order = !isProposal && state.order?.ride?.ride_id === ride.ride_id ? state.order : null;
   /** @type {(text: string, work: () => Promise<void>) => unknown} */
   const answer = (text, work) => h("button", { disabled: state.busy, onclick: () => act(work) }, text);
   const title = t("Were you really not in this car?");
   return h(
     "div",
     { key: "deny", class: "stack", role: "alertdialog", "aria-label": title },
-    h("p", null, h("b", null, title), " ", t("The driver is told, and you owe nothing.")),
+    h("p", null, h("b", null, title), " ", effect),
     // It lies where the first tap was, so that a double tap changes nothing.
     h("button", { onclick: () => ask("") }, t("I was in it")),
     order

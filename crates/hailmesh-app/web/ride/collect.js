@@ -14,6 +14,7 @@ import { movementName, movementRows } from "./balance.js";
 import { payeeLines, qrCode } from "./bank.js";
 import { roundingWords } from "./keypad.js";
 import { passengerName } from "./parties.js";
+import { priceOf, priceWords } from "./price.js";
 
 /** @import { Money, PaidJson, PaymentJson, RideDetailsJson, RideJson } from "../schema.js" */
 
@@ -65,10 +66,9 @@ const otherWayButton = (ride, kind, disabled) =>
 
 /**
  * For a passenger who hands over a bill's whole sum, while the phone that has to agree to its toll sleeps.
- * @type {(ride: RideJson, disabled: boolean) => unknown}
+ * @type {(ride: RideJson, total: Money | null | undefined, disabled: boolean) => unknown}
  */
-export function tollInCash(ride, disabled) {
-  const { total } = ride;
+export function tollInCash(ride, total, disabled) {
   if (!total) return null;
   const onclick = () => record({ ride, payment: null }, "payment", "cash", total);
   return h("button", { disabled, onclick }, t("Received {price} in cash, with the toll", { price: money(total) }));
@@ -113,7 +113,7 @@ export function collectPanel(ride, payment, details, disabled = state.busy) {
   const parts = tip?.amount ? t("{fare} and a tip of {tip}", { fare, tip: money(tip) }) : t("Total: {fare}", { fare });
   const waiting =
     details?.bill?.waiting.amount && t("Of that, {price} is for waiting.", { price: money(details.bill.waiting) });
-  const hasUnsignedToll = Boolean(details?.unsigned_bill?.extra.amount) && !details?.correction?.proposed;
+  const tollBill = details?.bill_with_extra ?? (!total && details?.unsigned_bill);
   const remark = details?.correction?.signed ? t("That sum was corrected.") : waiting || null;
   return h(
     "div",
@@ -127,7 +127,11 @@ export function collectPanel(ride, payment, details, disabled = state.busy) {
     h("div", null, movementRows(movementsOf(payment))),
     way("cash", inCash, t("In cash"), rounded && h("small", null, rounded)),
     code && way("transfer", due, t("By transfer"), code),
-    !total && !payment.paid && hasUnsignedToll && tollInCash(ride, disabled),
+    !payment.paid &&
+      !tip?.amount &&
+      tollBill &&
+      tollBill.extra.amount > 0 &&
+      tollInCash(ride, tollBill.total, disabled),
     isListed(details, "paid", false) && otherWayButton(ride, "payment", disabled),
     h("small", null, t("Confirm only once you have the money.")),
     payee && h("small", null, t("Look in your bank's app first: Hailmesh cannot see your account.")),
@@ -138,12 +142,13 @@ export function collectPanel(ride, payment, details, disabled = state.busy) {
 export function refundPanel(ride, payment, details, disabled) {
   const sum = toRefund(payment);
   if (!sum) return null;
-  const cost = payment.total ?? { ...sum, amount: 0 };
+  const cost = payment.total ?? ride.cost;
+  const standing = cost ? t("The ride costs {price}.", { price: money(cost) }) : priceWords(priceOf(ride)).line;
   const onclick = () => record({ ride, payment }, "refund", "cash", sum);
   return h(
     "div",
     { class: "collect" },
-    h("p", { role: "status" }, h("b", null, t("The ride costs {price}.", { price: money(cost) }))),
+    h("p", { role: "status" }, h("b", null, standing)),
     h("div", null, movementRows(movementsOf(payment))),
     isListed(details, "refund", false) && [
       h("button", { class: "large", disabled, onclick }, t("I have given back {sum} in cash", { sum: money(sum) })),

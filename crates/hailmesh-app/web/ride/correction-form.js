@@ -27,7 +27,7 @@ export function correctionScreen() {
   if (!record) return { bar: leavePage(), page: [heading("correct", t("Something is wrong")), noRecord()] };
   const car = record.details.other_cars?.find(one => one.agreement === history.state?.car);
   const tookPlace = history.state?.tookPlace ?? (car ?? record.ride).state === "completed";
-  const old = money(presentEnding(record.ride, car).total);
+  const old = presentEnding(record.ride, car).total;
   return {
     bar: leavePage(),
     page: [
@@ -35,7 +35,7 @@ export function correctionScreen() {
         "div",
         { class: "titled" },
         heading("correct", tookPlace ? t("What does this ride cost?") : t("Which fee is owed?")),
-        h("p", null, h("bdi", null, partyName(record.ride, car)), ` · ${t("Old sum")} ${old}`),
+        h("p", null, h("bdi", null, partyName(record.ride, car)), old && ` · ${t("Old sum")} ${money(old)}`),
       ),
       isListed(car ?? record.details, "correct", false)
         ? form(record, car, tookPlace)
@@ -52,7 +52,7 @@ function form(record, car, tookPlace) {
     const isSameKind = tookPlace === before.tookPlace;
     const agreed = tookPlace && !car && !ride.taximeter ? (ride.fare?.amount ?? 0) : 0;
     const amounts = isSameKind ? { sum: before.sum, toll: before.toll } : { sum: agreed, toll: 0 };
-    draft = { visit: history.state, entry: newEntry(before.total.currency, amounts, "sum") };
+    draft = { visit: history.state, entry: newEntry(before.currency, amounts, "sum") };
   }
   const { entry } = draft;
   const { sum, toll } = entry.amounts;

@@ -68,7 +68,8 @@ function change({ took_place: tookPlace, total, extras }, before, wasCompleted) 
  * How a ride stands before a correction. The user's own proposal counts, so that it can be amended.
  * @param {RideJson} ride
  * @param {OtherCarJson} [car]
- * @returns {{ tookPlace: boolean, total: Money, sum: number, toll: number }} the parts are minor units
+ * @returns {{ tookPlace: boolean, currency: string, total?: Money, sum: number, toll: number }} the parts are minor
+ * units; a ride without a sum has no total, and parts of 0 for an empty keypad
  */
 export function presentEnding(ride, car) {
   const { account, state: stage } = car ?? ride;
@@ -77,12 +78,12 @@ export function presentEnding(ride, car) {
   const tookPlace = ["completed", "in_progress"].includes(stage);
   if (stated && stated.basis !== "estimate") {
     const { total, fare, extras } = stated;
-    return { tookPlace: stated.took_place, total, sum: fare.amount, toll: extras.amount };
+    return { tookPlace: stated.took_place, currency: total.currency, total, sum: fare.amount, toll: extras.amount };
   }
   const price = car?.price ?? priceOf(ride);
-  const nothing = { amount: 0, currency: price.sum?.currency ?? ride.fare?.currency ?? "" };
-  const total = (!isOpen(ride) && price.basis !== "estimate" && price.sum) || nothing;
-  return { tookPlace, total, sum: total.amount, toll: 0 };
+  const currency = price.sum?.currency ?? ride.fare?.currency ?? "";
+  const total = (!isOpen(ride) && price.basis !== "estimate" && price.sum) || undefined;
+  return { tookPlace, currency, total, sum: total?.amount ?? 0, toll: 0 };
 }
 
 /**

@@ -9,7 +9,7 @@ import { isListed } from "../ride-states.js";
 import { t } from "../say.js";
 import { redraw, set } from "../store.js";
 import { h } from "../view.js";
-import { how } from "./balance.js";
+import { how, tipNote } from "./balance.js";
 import { payeeLines } from "./bank.js";
 import { roundingWords } from "./keypad.js";
 
@@ -29,14 +29,15 @@ const panel = { typingFor: "", copied: "" };
 export function payPanel(ride, { payment, details }, shown) {
   const content = payment && [
     refundButton(ride, { payment, details }),
-    confirmation(movementsOf(payment)),
+    confirmation(payment),
     ways(ride, payment, isListed(details, "tip"), shown),
   ];
   return h("div", { key: "pay", class: "pay" }, content);
 }
 
-/** @param {MovementJson[]} movements */
-function confirmation(movements) {
+/** @param {PaymentJson} payment */
+function confirmation(payment) {
+  const movements = movementsOf(payment);
   if (!movements.length) return null;
   /** @param {MovementJson} movement */
   const sentence = ({ kind, sum, method, signers }) => {
@@ -51,6 +52,7 @@ function confirmation(movements) {
     "p",
     { class: "confirmed", role: "status" },
     movements.map(one => [h("b", { class: "below" }, sentence(one)), " "]),
+    tipNote(payment.account),
     isByBank && h("small", null, t("That is the driver's word, not the bank's.")),
   );
 }
@@ -66,12 +68,24 @@ export function refundButton(ride, { payment, details }) {
   return h("button", { key: "refund", disabled, onclick }, t("I have got {sum} back", { sum: money(total) }));
 }
 
+/**
+ * A rider may leave the driver what is to be given back.
+ * @type {(ride: RideJson, payment: PaymentJson, mayTip: boolean) => unknown}
+ */
+export function leaveRefundButton(ride, payment, mayTip) {
+  const sum = toRefund(payment);
+  if (!sum || !mayTip) return null;
+  const disabled = isOff(`leave refund ${ride.ride_id} ${sum.amount}`);
+  // A new tip replaces the earlier one.
+  const onclick = () => actOnSum(sure => giveTip(ride, (payment.tip?.amount ?? 0) + sum.amount, sure));
+  return h("button", { key: "leave refund", disabled, onclick }, t("Leave {sum} as a tip", { sum: money(sum) }));
+}
+
 /** @type {(ride: RideJson, payment: PaymentJson, mayTip: boolean, shown?: Money) => unknown} */
 function ways(ride, payment, mayTip, shown) {
   const [{ total, rest_in_cash: cash, payee, supported }, due] = [payment, leftToPay(payment)];
   const tipRow = total && supported && mayTip && ride.state === "completed" && tips(ride, total, payment);
-  // A rider may leave the driver what is to be given back.
-  if (!due) return toRefund(payment) && h("div", null, tipRow);
+  if (!due) return toRefund(payment) && h("div", { class: "stack" }, leaveRefundButton(ride, payment, mayTip), tipRow);
   const inCash = cash?.amount ? cash : due;
   const isNamed = shown && money(inCash) === money(shown);
   const rounding = roundingWords(inCash, due);

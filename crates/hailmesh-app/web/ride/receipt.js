@@ -17,7 +17,7 @@ import { accountWords, movementName } from "./balance.js";
 import { takesPayment } from "./collect.js";
 import { correctionNote, undeliveredNote } from "./correction.js";
 import { contactRow } from "./messages.js";
-import { payPanel, refundButton } from "./pay.js";
+import { leaveRefundButton, payPanel, refundButton } from "./pay.js";
 import { priceOf } from "./price.js";
 import { problemButton } from "./problem.js";
 import { noRecord } from "./record.js";
@@ -26,7 +26,7 @@ import { ratingForm } from "./stars.js";
 import { waypointName } from "./stops.js";
 
 /** @import { RideRecord } from "../actions/record.js" */
-/** @import { PaymentJson, RideDetailsJson, RideJson } from "../schema.js" */
+/** @import { Money, PaymentJson, RideDetailsJson, RideJson } from "../schema.js" */
 
 /**
  * @param {RideJson} ride
@@ -76,6 +76,7 @@ export function receiptScreen() {
         mayCollect && h("button", { key: "collect", onclick: () => showInTill(record) }, t("Collect the fare")),
         mayRefund && h("button", { key: "refund", onclick: () => showInTill(record) }, t("Give money back")),
         !isUnpaid && refundButton(ride, record),
+        leaveRefundButton(ride, payment, isListed(details, "tip", false)),
         isUnpaid &&
           ride.role === "rider" &&
           h("details", { key: "pay" }, h("summary", null, t("How to pay")), payPanel(ride, record)),
@@ -107,6 +108,7 @@ const line = (name, value, kind) =>
 function paper(record) {
   const { ride, payment, details, itinerary, from, to } = record;
   const { vehicle } = ride;
+  const stops = [...(itinerary.earlier_stops ?? []), ...itinerary.via];
   const declined = details.declined_bills ?? details.settled;
   const objections = (ride.disputes ?? [])
     .filter(one => one.text && !(declined.length && one.message?.code === "bill_declined"))
@@ -126,7 +128,7 @@ function paper(record) {
       null,
       line(t("Date"), `${date(timeOf(record))}, ${hour(timeOf(record))}`),
       line(t("From"), from),
-      line(t("Stops"), itinerary.via.map(waypointName).join(" · ") || itinerary.stops),
+      line(t("Stops"), stops.map(waypointName).join(" · ") || itinerary.stops),
       line(t("To"), to),
       line(t("Distance"), details.dist_m && way(details.dist_m)),
       line(t("Duration"), typeof details.duration_ms === "number" && span(details.duration_ms)),
@@ -153,28 +155,65 @@ function paper(record) {
 
 /** @type {(ride: RideJson, payment: PaymentJson, details: RideDetailsJson) => unknown} */
 function sums(ride, payment, details) {
-  const [{ state: stage, fare, cost, claimed, taximeter, estimate }, { tip, payee, account }] = [ride, payment];
-  const [correction, movements] = [details.correction?.signed, movementsOf(payment)];
+  const { cost, estimate } = ride;
+  const { tip, payee, account } = payment;
+  const movements = movementsOf(payment);
   const isLowered = priceOf(ride).basis === "discount";
-  // A correction or a lower sum replaces the bill and all its parts.
-  const bill = correction || isLowered ? null : (details.bill ?? details.unsigned_bill);
-  const extras = isLowered ? account?.owed?.extras : (correction?.extras ?? bill?.extra);
-  const isPlainFare = stage === "completed" && cost && bill && !hasParts(bill);
-  const kind = correction ? t("Corrected sum") : stage === "completed" ? t("Fare") : t("Fee");
+  const replacement = isLowered ? account?.owed : details.correction?.signed;
   const isTransferred = movements.some(one => one.kind === "payment" && one.method === "transfer");
   return [
     line(t("Estimate"), estimate && money(estimate)),
+    replacement ? correctedParts(replacement, account?.owed?.fare, isLowered) : billedParts(ride, details),
+    line(t("Total"), cost && money(cost), "total"),
+    line(t("Tip, on top"), tip?.amount && money(tip)),
+    claimLines(ride, payment, details),
+    movements.map(one => line(movementName(one), money(one.sum))),
+    isTransferred && line(t("Payee"), [payee?.name, payee?.account].filter(Boolean).join(" · ")),
+  ];
+}
+
+/**
+ * A correction or a lower sum replaces the agreed price, and the bill with all its parts.
+ * @type {(ending: { took_place: boolean, extras: Money }, fare: Money | undefined, isLowered: boolean) => unknown}
+ */
+function correctedParts({ took_place: tookPlace, extras }, fare, isLowered) {
+  const corrected = tookPlace ? t("Corrected fare") : t("Corrected fee");
+  return [
+    line(isLowered ? t("Lowered by the driver") : corrected, fare && money(fare)),
+    line(t("Toll or extra"), extras.amount && money(extras)),
+  ];
+}
+
+/** @type {(ride: RideJson, details: RideDetailsJson) => unknown} */
+function billedParts({ state: stage, fare, cost, taximeter }, details) {
+  const bill = details.bill ?? details.unsigned_bill;
+  const isItemized = bill && (taximeter || hasParts(bill));
+  const isPlainFare = stage === "completed" && cost && bill && !isItemized;
+  // The total follows, so items that add up to it need no sum of their own.
+  const needsName = cost?.amount && !(isItemized && details.bill);
+  return [
     line(t("Taximeter"), taximeter && bill && money(bill.ride)),
     line(t("Agreed price"), !taximeter && fare && !isPlainFare && money(bill?.ride ?? fare)),
     line(t("Waiting"), bill?.waiting.amount && money(bill.waiting)),
-    line(t("Toll or extra"), extras?.amount && money(extras)),
+    line(t("Toll or extra"), bill?.extra.amount && money(bill.extra)),
     line(t("Discount"), bill?.discount.amount && `−${money(bill.discount)}`),
-    line(isLowered ? t("Lowered by the driver") : kind, cost && (cost.amount || correction) && money(cost)),
-    line(t("Total"), cost && money(cost), "total"),
-    line(t("Tip, on top"), tip?.amount && money(tip)),
-    line(t("Claimed, not agreed"), claimed?.amount && isClaimOpen(ride, payment) && money(claimed)),
-    movements.map(one => line(movementName(one), money(one.sum))),
-    isTransferred && line(t("Payee"), [payee?.name, payee?.account].filter(Boolean).join(" · ")),
+    needsName ? line(stage === "completed" ? t("Fare") : t("Fee"), money(cost)) : null,
+  ];
+}
+
+/**
+ * What only the driver has signed. Once that is paid, it is listed unless the lines above it name the same sum.
+ * @type {(ride: RideJson, payment: PaymentJson, details: RideDetailsJson) => unknown}
+ */
+function claimLines(ride, payment, details) {
+  const { claimed, fare, taximeter } = ride;
+  if (!claimed?.amount) return null;
+  const isUnpaid = isClaimOpen(ride, payment);
+  if (!isUnpaid && (details.unsigned_bill || (!taximeter && claimed.amount === fare?.amount))) return null;
+  const extras = payment.account?.proposals.find(sum => sum.signers === "driver")?.extras;
+  return [
+    line(isUnpaid ? t("Claimed, not agreed") : t("Sum by the driver's word"), money(claimed)),
+    line(t("Toll or extra in that sum"), extras?.amount && money(extras)),
   ];
 }
 
@@ -191,7 +230,7 @@ function signers(ride, payment, { correction }) {
   if (owed?.basis === "discount") return t("The rider has signed a higher sum, and the driver has lowered it.");
   if (correction?.signed?.by_coop) return t("The co-op and the driver have both signed a correction of this ride.");
   if (correction?.signed) return t("Rider and driver have both signed a correction of this ride.");
-  if (claimed?.amount && isClaimOpen(ride, payment))
+  if (claimed?.amount && (isClaimOpen(ride, payment) || cost?.amount))
     return t("Only the driver has signed the claim. The rider has not agreed to it.");
   if (taximeter && !cost?.amount) return t("Rider and driver signed the estimate, but no bill.");
   const isRidersWord = stage === "completed" && owed?.signers === "rider";
@@ -207,16 +246,15 @@ function howPaid(payment) {
   if (!paid) return leftToPay(payment) ? t("The driver has not confirmed a payment.") : "";
   const at = Date.parse(paid.at);
   const when = { date: date(at), time: hour(at) };
-  const refund = movementsOf(payment).findLast(one => one.kind === "refund");
+  const refunds = movementsOf(payment).filter(one => one.kind === "refund");
   return [
     ["transfer", "card"].includes(paid.method)
       ? t("The driver confirmed the payment on {date} at {time}. That is the driver's word, not the bank's.", when)
       : t("The driver confirmed the payment on {date} at {time}.", when),
-    refund &&
-      (refund.signers === "both"
-        ? t("The rider has confirmed the refund.")
-        : t("The refund is only the driver's word.")),
-  ]
-    .filter(Boolean)
-    .join(" ");
+    ...refunds.map(({ signers: signedBy, sum }) =>
+      signedBy === "both"
+        ? t("The rider has confirmed the refund of {sum}.", { sum: money(sum) })
+        : t("The refund of {sum} is only the driver's word.", { sum: money(sum) }),
+    ),
+  ].join(" ");
 }

@@ -2,13 +2,13 @@
 import { act } from "../actions.js";
 import { agreeToSum, confirmBoarding, denyBoarding } from "../actions/record.js";
 import { showInTill } from "../actions/till.js";
-import { isCorrectionAsked, owesSum, unsettledRides } from "../actions/unsettled.js";
+import { isCorrectionAsked, owesSum, refundsDue, unsettledRides } from "../actions/unsettled.js";
 import { isOff } from "../driver/tap-guard.js";
 import { money } from "../money.js";
 import { isListed, isOpen } from "../ride-states.js";
-import { hour, t } from "../say.js";
+import { date, hour, t } from "../say.js";
 import { h } from "../view.js";
-import { accountWords } from "./balance.js";
+import { accountWords, balanceWords } from "./balance.js";
 import { claimPanel, mayAgree } from "./claim.js";
 import { correctionPanel } from "./correction.js";
 import { aboutCar, carLine, carName, passengerName } from "./parties.js";
@@ -110,4 +110,17 @@ export function unsettledRow(shownId) {
       ? [t("State the sum of the ride of {time}", { time }), () => showInTill(waiting)]
       : [t("Answer a correction of the ride of {time}", { time }), () => openReceipt(ride.ride_id)];
   return h("button", { key: "unsettled", class: "unpaid", onclick }, text);
+}
+
+/** Leads to the newest ride whose driver owes this rider money. Debts are never added up, since each has its driver. */
+export function refundRow() {
+  const [newest, ...older] = refundsDue.rides;
+  if (!newest) return null;
+  const more = older.length > 0 && t("{n, plural, one {# more refund} other {# more refunds}}", { n: older.length });
+  return h(
+    "button",
+    { key: "refund due", class: "unpaid", onclick: () => openReceipt(newest.ride_id) },
+    balanceWords(newest.balance, "rider"),
+    h("small", { class: "below" }, `${date(newest.created_ms)}, ${hour(newest.created_ms)}`, more && ` · ${more}`),
+  );
 }

@@ -131,9 +131,11 @@ function title(ride) {
 function due(ride) {
   const { state: stage, cost, claimed } = ride;
   const sum = cost?.amount ? cost : claimed;
+  if (!sum && stage === "completed") return priceLine(ride);
   if (!sum?.amount) return t("It costs nothing.");
   const price = money(sum);
-  if (state.details?.correction?.signed || ride.price?.basis === "discount") return priceLine(ride);
+  if (stage === "completed" || state.details?.correction?.signed || ride.price?.basis === "discount")
+    return priceLine(ride);
   if (state.payment?.paid) return t("The fee is {price}.", { price });
   return stage === "no_show"
     ? t("You owe the driver {price} for not coming.", { price })

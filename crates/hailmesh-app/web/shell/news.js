@@ -9,7 +9,7 @@ import { explained, fromNode } from "../from-node.js";
 import { withCommands, withPlates } from "../marks.js";
 import { isOpen, isUnderWay } from "../ride-states.js";
 import { passengerName } from "../ride/parties.js";
-import { unsettledRow } from "../ride/settlement.js";
+import { refundRow, unsettledRow } from "../ride/settlement.js";
 import { t } from "../say.js";
 import { isDriver, set, state } from "../store.js";
 import { h } from "../view.js";
@@ -101,6 +101,7 @@ export const news = () =>
       shownNotices().filter(notice => !isGoodNews(notice)),
     ),
     unsettled(),
+    !state.page && !state.ride && refundRow(),
     state.error && paragraph(state.error, { class: "alert", role: "alert" }),
     noticeBox("notices good", shownNotices().filter(isGoodNews)),
   );

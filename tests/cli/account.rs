@@ -177,6 +177,39 @@ fn a_forgotten_toll_leaves_a_rest_and_the_tip_stays() {
 }
 
 #[test]
+fn a_table_has_the_same_columns_whatever_its_rides() {
+    let town = Town::new("columns");
+    let headings = |command| town.says("driver", command).lines().next().unwrap().to_owned();
+    let commands = ["export", "statement --from 2020-01-01"];
+    let without_rides = commands.map(headings);
+    town.ride();
+    town.nodes[1].kill();
+    town.says("driver", "ride correct --total 9.00");
+    town.says("driver", "ride paid --amount 8.00");
+    assert_eq!(commands.map(headings), without_rides);
+    let [export, statement] = commands.map(|command| town.says("driver", command));
+    assert_eq!(town.earnings(), [900, 0, 100, 0]);
+    assert_eq!(["earned", "paid", "open"].map(|name| cell(&export, name)), ["9.00", "8.00", "1.00"]);
+    assert_eq!(["amount", "left_to_pay"].map(|name| cell(&statement, name)), ["9.00", "1.00"]);
+    assert_eq!([cell(&export, "taximeter"), cell(&statement, "taximeter")], ["false", "no"]);
+    let partial = town.place.refused_by_any(&["export"]);
+    assert!(partial.contains("its rides would be missing") && partial.contains("--home"), "{partial}");
+}
+
+#[test]
+fn an_export_counts_a_claim_as_the_earnings_do() {
+    let town = Town::new("claimed");
+    town.ride();
+    town.nodes[1].kill();
+    town.says("driver", "ride correct --total 14.00");
+    let day = town.place.json(0, &["earnings"])["items"][0].take();
+    assert_eq!([&day["total"]["amount"], &day["claimed"]["amount"]], [1_200, 200]);
+    let export = town.says("driver", "export");
+    let cells = ["total", "earned", "claimed", "signed_by_rider"].map(|name| cell(&export, name));
+    assert_eq!(cells, ["14.00", "12.00", "2.00", "false"]);
+}
+
+#[test]
 fn an_unanswered_discount_lowers_the_earnings_and_the_statement() {
     let town = Town::new("discount");
     town.ride();

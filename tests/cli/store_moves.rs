@@ -47,6 +47,8 @@ pub(crate) fn finish(driver: &Place, rider: &Place) {
 pub(crate) fn earned(place: &Place) -> Result<usize, String> {
     let output = place.run(&["statement", "--from", "2020-01-01"]);
     let (table, refusal) = texts(&output);
+    let export = place.run(&["--home", &text(&place.home("driver")), "export", "--from", "2020-01-01"]);
+    assert_eq!(export.status.success(), output.status.success(), "an export is whole or refused too");
     if output.status.success() { Ok(1_200 * table.matches(",fare,").count()) } else { Err(refusal) }
 }
 

@@ -8,7 +8,7 @@ use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
 use crate::fleet_size::first_week::sample;
-use crate::process::{Place, text, texts};
+use crate::process::{FROM, Place, TO, text, texts};
 
 const BENGALURU: &str = "12.97,77.59";
 const CAIRO: &str = "30.046,31.227";
@@ -109,6 +109,24 @@ fn days_are_those_of_the_drivers_zone() {
         let earnings = all_said(&place, &["earnings", "--days", "1"]);
         let days = [before, today()];
         assert!(days.contains(&last) && days.iter().any(|day| earnings.contains(day)), "{last}, {earnings}");
+    }
+}
+
+#[test]
+fn an_export_has_the_days_of_the_statement() {
+    // The two zones are 25 hours apart, so they never have the same date.
+    let mut place = Place::new("export-days");
+    place.go_through(&["env", "TZ=Pacific/Pago_Pago", "HAILMESH_DRIVER__TIME_ZONE=Pacific/Kiritimati"]);
+    let _nodes = [place.driver(&[]), place.rider(&[])];
+    place.wait_offer(&place.home("rider"));
+    place.json(0, &["ride", "request", "--from", FROM, "--to", TO]);
+    let began_ms = place.newest(&place.home("driver"))["created_ms"].as_i64().unwrap();
+    let began = Timestamp::from_millisecond(began_ms).unwrap();
+    for (zone, rides) in [("Pacific/Kiritimati", 1), ("Pacific/Pago_Pago", 0)] {
+        let day = began.to_zoned_datetime(TimeZone::get(zone).unwrap()).date().to_string();
+        let export = place.json(0, &["export", "--from", &day, "--to", &day]);
+        let driven = export["items"].as_array().unwrap().iter().filter(|ride| ride["role"] == "driver");
+        assert_eq!(driven.count(), rides, "{day}");
     }
 }
 

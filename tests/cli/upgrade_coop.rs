@@ -126,8 +126,20 @@ fn answers_as_released(place: &Place, home: &str, expected: &Value) {
         for passing in ["/next", "/asked", "/driver/name", "/driver/photo"] {
             wanted.pointer_mut(passing).map(Value::take);
         }
-        assert_holds(&place.json(0, &args), &wanted, &args.join(" "));
+        let found = with_rows(place.json(0, &args));
+        assert_holds(&found, &with_rows(wanted), &args.join(" "));
     }
+}
+
+/// Replaces the text of a statement with its cells by heading, so that a later release may have further columns.
+fn with_rows(mut answer: Value) -> Value {
+    if let Some(table) = answer["csv"].as_str() {
+        let mut lines = table.lines().map(|line| line.split(','));
+        let headings = lines.next().expect("a line of headings");
+        let rows: Value = lines.map(|cells| headings.clone().zip(cells).collect::<Value>()).collect();
+        answer["csv"] = rows;
+    }
+    answer
 }
 
 fn a_newcomer_gets_map_and_revocations(place: &Place, home: &str, expected: &Value) {

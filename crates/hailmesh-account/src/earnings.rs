@@ -1,10 +1,11 @@
-//! What a driver has earned. The API, the app and the command line show these sums, and add none of their own.
+//! The rides of a period, and what a driver has earned with them. Earnings, exports and statements show these sums, and
+//! add none of their own.
 
 use std::ops::Range;
 
 use hailmesh_coop::RideProof;
 use hailmesh_node::RIDES_MAX;
-use hailmesh_node::market::{RideId, RideView, Role};
+use hailmesh_node::market::{RideId, RideView};
 use hailmesh_node::wire::{Balance, RideAccount, RideState};
 use hailmesh_types::{Amount, Currency, Timestamp};
 
@@ -13,7 +14,7 @@ use crate::error::{AccountRefusal, Error};
 
 /// The rides that are read first. The app asks for a week after every event. Further pages are as long as pages get.
 const FIRST_PAGE_RIDES: usize = 100;
-/// A period's rides are sought among the ids up to so long after its end.
+/// A period's rides are sought among the ids from so long before its start to so long after its end.
 const CLOCK_STEP_MAX_MS: u64 = 24 * 3_600_000;
 
 /// What one ride has brought, in minor units.
@@ -45,9 +46,10 @@ pub struct RideEarnings {
 }
 
 impl RideEarnings {
-    /// None for a ride that was never agreed, or that has no sum.
-    fn of(ride: RideView) -> Option<Self> {
-        let account = ride.account.as_ref().filter(|account| has_sum(account))?;
+    /// The sums of a ride. None for one that was never agreed, is not over, or has no sum.
+    #[must_use]
+    pub fn of(ride: RideView) -> Option<Self> {
+        let account = ride.account.as_ref().filter(|account| ride.state.is_over() && has_sum(account))?;
         let taximeter_sum = account.taximeter_sum();
         Some(Self {
             currency: account.currency(),
@@ -62,6 +64,13 @@ impl RideEarnings {
             balance: account.balance,
             ride,
         })
+    }
+
+    /// Whether the ride neither took place nor involves any money, as after a free cancellation or a request that
+    /// came to nothing.
+    fn is_void(&self) -> bool {
+        let has_movement = self.ride.account.as_ref().is_some_and(|account| !account.movements.is_empty());
+        self.ride.state != RideState::Completed && self.total + self.claimed + self.tip == 0 && !has_movement
     }
 }
 
@@ -100,23 +109,24 @@ pub struct Totals {
 }
 
 impl Account {
-    /// What each ride of [`Account::ended_rides`] has brought, if it was ever agreed. A fare or fee counts once the
-    /// rider has signed it, also if it is disputed. A claim counts as far as the driver has received it, and so does
-    /// a toll in the unsigned bill behind it.
+    /// What each ride of a period has brought, newest first, if it was agreed and is over. A fare or fee counts
+    /// once the rider has signed it, also if it is disputed. A claim counts as far as the driver has received it, and so
+    /// does a toll in the unsigned bill behind it.
     ///
     /// # Errors
-    /// When the node is no driver, or its rides cannot be read.
+    /// When the node is no driver, and as [`Account::rides_of_period`].
     pub async fn earnings(&self, from_ms: u64, to_ms: u64) -> Result<Vec<RideEarnings>, Error> {
-        Ok(self.ended_rides(from_ms, to_ms).await?.into_iter().filter_map(RideEarnings::of).collect())
+        self.require_earnings()?;
+        Ok(self.rides_of_period(from_ms, to_ms).await?.into_iter().filter_map(RideEarnings::of).collect())
     }
 
-    /// The rides that this driver began in a period and that are over, newest first.
+    /// All rides that began in a period, newest first.
     ///
     /// # Errors
-    /// When the node is no driver, or its rides cannot be read.
-    pub async fn ended_rides(&self, from_ms: u64, to_ms: u64) -> Result<Vec<RideView>, Error> {
+    /// When the journal may lack some of them, or cannot be read.
+    pub async fn rides_of_period(&self, from_ms: u64, to_ms: u64) -> Result<Vec<RideView>, Error> {
         let page = |before, limit| async move {
-            Ok(self.node().rides_page(before, limit).await.map(|it| (it.items, it.next))?)
+            Ok(self.node().rides_page(before, limit).await.map(|page| (page.items, page.next))?)
         };
         self.read_period(from_ms..to_ms, page, |ride| ride).await
     }
@@ -130,28 +140,28 @@ impl Account {
         from_ms: u64,
         to_ms: u64,
     ) -> Result<Vec<(RideProof, Option<RideAccount>)>, Error> {
+        self.require_earnings()?;
         let page = |before, limit| async move { Ok(self.node().proven_rides_page(before, limit).await?) };
         let rides = self.read_period(from_ms..to_ms, page, |(ride, _)| ride).await?;
-        let row = |(_, proof): (RideView, Option<_>)| {
+        let row = |(ride, proof): (RideView, Option<_>)| {
             let (receipt, notes) = proof?;
-            // Cash is rounded down to the co-op's smallest coin, which the oldest agreements do not name.
-            let has_no_odd_rest = |account: &RideAccount| {
-                let rest = account.balance.left_to_pay();
-                rest == Amount::ZERO || self.cash_step(account.currency()).floor(rest) > Amount::ZERO
-            };
-            Some((RideProof::of_income(receipt, &notes), notes.account.filter(has_no_odd_rest)))
+            RideEarnings::of(ride)?;
+            Some((RideProof::of_income(receipt, &notes), notes.account))
         };
         Ok(rides.into_iter().filter_map(row).collect())
     }
 
-    /// Reads only the pages of a period, and keeps this driver's ended rides.
+    fn require_earnings(&self) -> Result<(), Error> {
+        self.require_driver().map_err(|_| Error::WrongRole("only a driver has earnings and a statement"))
+    }
+
+    /// Reads the rides of a period whole or not at all, and only the pages that may hold them.
     async fn read_period<T, Page: Future<Output = Result<(Vec<T>, Option<RideId>), Error>>>(
         &self,
         period: Range<u64>,
         page: impl Fn(Option<RideId>, usize) -> Page,
         view: impl Fn(&T) -> &RideView,
     ) -> Result<Vec<T>, Error> {
-        self.require_driver().map_err(|_| Error::WrongRole("only a driver has earnings and a statement"))?;
         if self
             .node()
             .losses()
@@ -161,17 +171,20 @@ impl Account {
         {
             return Err(Error::WrongState(AccountRefusal::BooksIncomplete.into()));
         }
-        let counts = |ride: &RideView| {
-            ride.role == Role::Driver && ride.state.is_over() && period.contains(&ride.created.as_millis())
-        };
-        // An id may be later than its ride's start, if the clock was set back between the two.
+        // An id may be later than its ride's start, if the clock was set back between the two. It is earlier if an order
+        // has waited for its search.
         let end = Timestamp::from_millis(period.end.saturating_add(CLOCK_STEP_MAX_MS));
         let (mut rides, mut before, mut limit) =
             (Vec::new(), end.ok().map(|end| RideId::new(end, 0)), FIRST_PAGE_RIDES);
         loop {
             let (items, next) = page(before, limit).await?;
+            // An old ride that is still open comes with the first page, and again with its own.
+            let counts = |ride: &RideView| {
+                next.is_none_or(|last| ride.ride >= last) && period.contains(&ride.created.as_millis())
+            };
             rides.extend(items.into_iter().filter(|item| counts(view(item))));
-            before = next.filter(|last| last.made().is_none_or(|made| made.as_millis() >= period.start));
+            let start_ms = period.start.saturating_sub(CLOCK_STEP_MAX_MS);
+            before = next.filter(|last| last.made().is_none_or(|made| made.as_millis() >= start_ms));
             if before.is_none() {
                 return Ok(rides);
             }

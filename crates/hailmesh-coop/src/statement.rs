@@ -15,8 +15,7 @@ use crate::RideProof;
 pub const STATEMENT_FILE_BYTES_MAX: usize = 128 << 20;
 
 pub(crate) const HEADINGS: [&str; 7] = ["time", "ride", "kind", "disputed", "amount", "currency", "receipt"];
-/// The headings of further columns. A statement has each only if a row has a `yes` in it, or a sum that is open after a
-/// payment.
+/// The headings of the further columns, which a reader does not need.
 const FURTHER_HEADINGS: [&str; 4] = ["taximeter", "corrected", "left_to_pay", "to_refund"];
 /// The first cell of a row that holds a total.
 pub(crate) const TOTAL_LABEL: &str = "total";
@@ -150,27 +149,8 @@ pub fn write_statement(
 ) -> String {
     let proven: Vec<_> =
         rides.into_iter().map(|(proof, account)| (SignedRide::of(&proof), proof, account)).collect();
-    let signed = || {
-        proven.iter().filter_map(|(ride, _, account)| Some((ride.as_ref().ok()?.as_ref()?, account.as_ref())))
-    };
-    let further = |ride: &SignedRide, account: Option<&RideAccount>| {
-        let [taximeter, corrected] =
-            [ride.is_by_taximeter, ride.is_corrected].map(|holds| (holds, yes_or_no(holds).to_owned()));
-        let balance = account.map_or(Balance::Unknown, |account| account.balance);
-        // Many drivers record no payments.
-        let has_payment = account.and_then(RideAccount::paid).is_some();
-        let [rest, surplus] = [balance.left_to_pay(), balance.to_refund()]
-            .map(|sum| (has_payment && sum > Amount::ZERO, number(sum.minor(), ride.currency)));
-        [taximeter, corrected, rest, surplus]
-    };
-    let mut is_shown = [false; FURTHER_HEADINGS.len()];
-    for (ride, account) in signed() {
-        is_shown.iter_mut().zip(further(ride, account)).for_each(|(is_shown, (holds, _))| *is_shown |= holds);
-    }
     let mut text = String::new();
     let mut row = |cells: [&str; 7], further: [&str; 4]| {
-        let further =
-            further.into_iter().zip(is_shown).filter_map(|(cell, is_shown)| is_shown.then_some(cell));
         text.push_str(&cells.into_iter().chain(further).map(csv_field).collect::<Vec<_>>().join(","));
         text.push('\n');
     };
@@ -179,17 +159,20 @@ pub fn write_statement(
         match ride {
             Ok(Some(ride)) => {
                 let [time, name, kind, disputed, amount, currency] = &ride.cells(offset);
-                let further = further(ride, account.as_ref());
+                let balance = account.as_ref().map_or(Balance::Unknown, |account| account.balance);
+                let [rest, surplus] = &[balance.left_to_pay(), balance.to_refund()].map(|sum| {
+                    if balance.is_unknown() { String::new() } else { number(sum.minor(), ride.currency) }
+                });
                 row(
                     [time, name, kind, disputed, amount, currency, &proof.to_string()],
-                    further.each_ref().map(|(_, cell)| cell.as_str()),
+                    [yes_or_no(ride.is_by_taximeter), yes_or_no(ride.is_corrected), rest, surplus],
                 );
             }
             Ok(None) => {}
             Err(_) => row(["", "", "invalid", "", "", "", &proof.to_string()], [""; 4]),
         }
     }
-    for total in Total::of(signed().map(|(ride, _)| ride)) {
+    for total in Total::of(proven.iter().filter_map(|(ride, ..)| ride.as_ref().ok()?.as_ref())) {
         row(
             [TOTAL_LABEL, "", "", "", &number(total.amount, total.currency), total.currency.as_str(), ""],
             [""; 4],

@@ -39,7 +39,7 @@ fn read(file: &str) -> (String, Vec<String>) {
 #[test]
 fn a_statement_survives_a_spreadsheet() {
     let file = statement();
-    assert!(file.lines().count() == 5 && file.ends_with("\ntotal,,,,61.24,USD,\n"), "{file}");
+    assert!(file.lines().count() == 5 && file.ends_with("\ntotal,,,,61.24,USD,,,,,\n"), "{file}");
     let each = |change: fn(&str) -> String| file.lines().map(change).collect::<String>();
     let mut sorted: Vec<&str> = file.lines().collect();
     sorted[1..].reverse();
@@ -81,7 +81,7 @@ fn a_statement_proves_only_what_its_receipts_prove() {
         (file.replace(rows[2], ""), "35.14 USD", "4: the total is not the sum"),
         (file.clone() + rows[1], "61.24 USD", "6: the ride of line 2 again"),
         (file.clone() + rows[4], "61.24 USD", "6: a second total"),
-        (file.clone() + "total,,,,5.00,EUR,", "61.24 USD", "6: a total in EUR without"),
+        (file.clone() + "total,,,,5.00,EUR,,,,,", "61.24 USD", "6: a total in EUR without"),
         (rows[..3].concat(), "43.67 USD", "3: the total in USD is missing"),
         (file[..200].to_owned(), "", "2: the receipt is"),
         (statement_of(with_invalid, Offset::UTC), "61.24 USD", "5: the receipt is not valid"),

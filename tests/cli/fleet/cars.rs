@@ -130,7 +130,7 @@ async fn the_books_of_a_firm_and_a_hotel_join_and_keep_a_retired_car() {
     let table = async |api: &Api, line: &str| api.request(line).send().await.unwrap().text().await.unwrap();
     let (ours, theirs) =
         (table(&api, "GET statement?from=2020-01-01T00:00:00Z").await, table(&hotel, "GET export").await);
-    for heading in ["agreement", "total", "extras", "tip", "paid", "refunded", "balance", "open", "currency"]
+    for heading in "agreement total earned claimed extras tip paid refunded balance open currency".split(' ')
     {
         assert_eq!(cell(&ours, heading), cell(&theirs, heading), "{heading}\n{ours}{theirs}");
     }
@@ -154,6 +154,20 @@ async fn the_books_of_a_firm_and_a_hotel_join_and_keep_a_retired_car() {
 
     assert_eq!(api.call("PUT cars/17").await["state"], "free");
     assert_eq!(api.call(&format!("GET {ride}")).await["state"], "completed");
+}
+
+#[tokio::test]
+async fn the_statement_has_no_row_for_a_request_or_a_free_cancellation() {
+    let place = Place::of_new_user("fleet-no-rows");
+    let (_fleet, api) = start(&place, &super::LONG_FIXES);
+    let (_hotel, hotel) = start_hotel(&place, &api).await;
+    api.add_car("17").await;
+    api.locate(&["17"]).await;
+    hotel.order("room-12").await;
+    let (ride, _) = api.agreed(&hotel, "room-12").await;
+    api.call(&format!("POST {ride}/cancel")).await;
+    api.until(&format!("GET {ride}"), |ride| ride["state"] == "cancelled").await;
+    assert_eq!(api.call("GET statement").await["items"], json!([]));
 }
 
 #[test]

@@ -34,4 +34,5 @@ pub(crate) mod routes;
 pub(crate) mod sessions;
 pub(crate) mod sharing;
 pub(crate) mod statement;
+pub(crate) mod table;
 pub(crate) mod trips;

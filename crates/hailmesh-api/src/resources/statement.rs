@@ -35,8 +35,8 @@ pub(crate) struct StatementQuery {
 /// and a total for each currency. Amounts are in whole units. The kinds `driver-signed fare` and `driver-signed fee`
 /// are collected without the rider's signature. The column `receipt` holds the receipt in Base64, which proves the row;
 /// for a claim, the notes that settle it follow behind spaces, and then the correction file of a corrected ride. The
-/// columns `taximeter`, `corrected`, `left_to_pay` and `to_refund` follow if a row has a `yes` in them, or a sum that
-/// is open after a payment.
+/// columns `taximeter`, `corrected`, `left_to_pay` and `to_refund` follow. The last two go by the payments that the
+/// driver has recorded.
 #[utoipa::path(get, path = "/v1/statement", tag = "rides", params(StatementQuery), responses(
     (status = 200, description = "The statement", content((String = "text/csv"))),
     (status = 409, description = "This node is no driver", body = Problem)

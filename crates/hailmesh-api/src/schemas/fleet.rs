@@ -156,8 +156,12 @@ pub struct FleetStatementRowJson {
     pub state: String,
     /// The currency of all sums.
     pub currency: String,
-    /// The fare or fee, without the tip.
+    /// The fare or fee, without the tip: `earned` and `claimed` together.
     pub total: Option<Money>,
+    /// The part of `total` that counts as earnings: the rider has signed it, or the driver has collected it.
+    pub earned: Option<Money>,
+    /// The part of `total` that the rider has neither signed nor paid.
+    pub claimed: Option<Money>,
     /// Whether the rider has signed `total`. Otherwise it is only the driver's claim.
     pub signed_by_rider: bool,
     /// The tolls and extras in the sum that the rider has signed.

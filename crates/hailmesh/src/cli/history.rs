@@ -18,7 +18,8 @@ pub(crate) struct ExportArgs {
     /// Leave out places, names, phones, notes, vehicles and order keys.
     #[arg(long, env = "HAILMESH_ANONYMOUS", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub anonymous: bool,
-    /// The first day, YYYY-MM-DD, in this machine's time zone. Default: that of the first ride.
+    /// The first day, YYYY-MM-DD, in the time zone of the driver or the co-op, or else of this machine. Default: the
+    /// day of the first ride.
     #[arg(long, value_name = "DATE", env = "HAILMESH_EXPORT_FROM", value_parser = day)]
     pub from: Option<Date>,
     /// The last day, which is included. Default: today.

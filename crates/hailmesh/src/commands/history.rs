@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
-use hailmesh_api::schemas::{ErasedJson, ExportJson};
+use hailmesh_api::schemas::{ErasedJson, ExportJson, HoursJson, NodeJson};
 use hailmesh_node::home::{Existing, write_private};
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 
 use super::select_ride;
-use super::statement::{check_order, midnight};
+use super::statement::{check_order, midnight, zone_of_days};
+use crate::cli::RoleArg;
 use crate::cli::history::{EraseArgs, ExportArgs};
 use crate::client::{self, Client};
 use crate::exit::{Exit, Failure};
@@ -20,22 +21,31 @@ const EXPORT_TIMEOUT: Duration = Duration::from_secs(3_600);
 
 pub(super) async fn export(homes: &Homes, args: &ExportArgs, out: Output) -> Result<Exit, Failure> {
     args.from.zip(args.to).map(|(first, last)| check_order(first, last)).transpose()?;
+    let nodes = client::running(homes).await?;
+    check_all_run(homes, &nodes)?;
+    let zone = zone_of_nodes(&nodes).await?;
     let mut path = format!("/v1/export?anonymous={}", args.anonymous);
     let end = args.to.map(Date::tomorrow).transpose().map_err(Failure::usage)?;
     for (name, day) in [("from", args.from), ("to", end)] {
-        let at = day.map(|day| midnight(day, &TimeZone::system())).transpose().map_err(Failure::usage)?;
+        let at = day.map(|day| midnight(day, &zone)).transpose().map_err(Failure::usage)?;
         path.extend(at.map(|at| format!("&{name}={at}")));
     }
     let (mut table, mut all) = (String::new(), ExportJson::default());
     // A driver and a rider may run on one machine: their rides go into one file.
-    for (node, _) in client::running(homes).await? {
+    for (node, _) in &nodes {
         if out.json {
             let bytes = node.file_at(&path, "application/json", EXPORT_TIMEOUT).await?;
             all.items.extend(serde_json::from_slice::<ExportJson>(&bytes).map_err(Failure::failed)?.items);
         } else {
             let bytes = node.file_at(&path, "text/csv", EXPORT_TIMEOUT).await?;
-            let headings = usize::from(!table.is_empty());
-            table.extend(String::from_utf8_lossy(&bytes).split_inclusive('\n').skip(headings));
+            let part = String::from_utf8_lossy(&bytes);
+            if table.lines().next().is_some_and(|headings| Some(headings) != part.lines().next()) {
+                return Err(Failure::failed(
+                    "the nodes run different releases, whose tables have other columns",
+                )
+                .hint("restart the older node, or choose one node with --home"));
+            }
+            table.extend(part.split_inclusive('\n').skip(usize::from(!table.is_empty())));
         }
     }
     let rides = if out.json { all.items.len() } else { table.lines().count().saturating_sub(1) };
@@ -61,6 +71,27 @@ pub(super) async fn export(homes: &Homes, args: &ExportArgs, out: Output) -> Res
     })?;
     out.remark(format!("wrote {} to {}", count(rides as u64), file.display()));
     Ok(Exit::Ok)
+}
+
+/// Refuses an export of the default homes that would lack the rides of a stopped node.
+fn check_all_run(homes: &Homes, nodes: &[(Client, NodeJson)]) -> Result<(), Failure> {
+    for home in [RoleArg::Driver, RoleArg::Rider].map(|role| homes.of(role)) {
+        let has_run = !homes.is_named() && home.join("api-token").exists();
+        if has_run && nodes.iter().all(|(node, _)| node.home() != home) {
+            let why = format!("the node in {} does not run, so its rides would be missing", home.display());
+            return Err(Failure::new(Exit::Unreachable, why).hint("start it, or choose one node with --home"));
+        }
+    }
+    Ok(())
+}
+
+/// The zone of the driver's statement, or else that of the rider's co-op, or else this machine's.
+async fn zone_of_nodes(nodes: &[(Client, NodeJson)]) -> Result<TimeZone, Failure> {
+    let driver = nodes.iter().find(|(_, status)| status.role == "driver");
+    match driver.or_else(|| nodes.iter().find(|(_, status)| status.role == "rider")) {
+        Some((node, _)) => zone_of_days(&node.get::<HoursJson>("/v1/hours").await?),
+        None => Ok(TimeZone::system()),
+    }
 }
 
 pub(super) async fn erase(homes: &Homes, args: &EraseArgs, out: Output) -> Result<Exit, Failure> {

@@ -10,32 +10,34 @@ use serde::Deserialize;
 
 use crate::http::extract::{Params, accepts_json};
 use crate::resources::earnings::period;
-use crate::resources::history::{Column, csv, extras, number, total};
-use crate::schemas::{Code, FleetStatementJson, FleetStatementRowJson as Row, Problem, RideJson};
+use crate::resources::table::csv;
+use crate::schemas::{Code, FleetStatementJson, FleetStatementRowJson as Row, Problem};
 
 /// Maximum number of rides in one statement.
 const ROWS_MAX: usize = 500_000;
 
-const COLUMNS: [Column<Row>; 19] = [
-    ("time", |row| Some(row.time.clone())),
-    ("car", |row| Some(row.car.clone())),
-    ("plate", |row| Some(row.plate.clone())),
-    ("ride", |row| row.ride.clone()),
-    ("ride_id", |row| Some(row.ride_id.clone())),
-    ("agreement", |row| row.agreement.clone()),
-    ("state", |row| Some(row.state.clone())),
-    ("currency", |row| Some(row.currency.clone())),
-    ("total", |row| number(row.total.as_ref()?)),
-    ("signed_by_rider", |row| Some(row.signed_by_rider.to_string())),
-    ("extras", |row| number(row.extras.as_ref()?)),
-    ("tip", |row| number(row.tip.as_ref()?)),
-    ("paid", |row| number(row.paid.as_ref()?)),
-    ("refunded", |row| number(row.refunded.as_ref()?)),
-    ("balance", |row| row.balance.clone()),
-    ("open", |row| number(row.open.as_ref()?)),
-    ("disputed", |row| Some(row.disputed.to_string())),
-    ("taximeter", |row| Some(row.taximeter.to_string())),
-    ("corrected", |row| Some(row.corrected.to_string())),
+const HEADINGS: [&str; 21] = [
+    "time",
+    "car",
+    "plate",
+    "ride",
+    "ride_id",
+    "agreement",
+    "state",
+    "currency",
+    "total",
+    "signed_by_rider",
+    "extras",
+    "tip",
+    "paid",
+    "refunded",
+    "balance",
+    "open",
+    "disputed",
+    "taximeter",
+    "corrected",
+    "earned",
+    "claimed",
 ];
 
 /// The rides of a statement.
@@ -56,8 +58,8 @@ pub(super) struct FleetStatementQuery {
 
 /// The rides of all cars that have ended with a sum, also those of retired cars, oldest first.
 ///
-/// The answer is a table for spreadsheets, with sums in whole units, or JSON if `Accept` asks for it. It is refused while
-/// the rides of a car cannot be read, unless `without` names that car.
+/// A free cancellation has no row. The answer is a table for spreadsheets, with sums in whole units, or JSON if `Accept`
+/// asks for it. It is refused while the rides of a car cannot be read, unless `without` names that car.
 #[utoipa::path(get, path = "/v1/statement", tag = "rides", params(FleetStatementQuery), responses(
     (status = 200, description = "The statement", content((String = "text/csv"), (FleetStatementJson = "application/json"))),
     (status = 409, description = "The books of a car are not whole", body = Problem)
@@ -91,38 +93,17 @@ pub(super) async fn statement(
     if accepts_json(&headers) {
         return Ok(Json(FleetStatementJson { items }).into_response());
     }
-    Ok(csv(&COLUMNS, &items))
+    Ok(csv(&HEADINGS, items, Row::cell))
 }
 
 async fn rows(car: &Car, from_ms: u64, to_ms: u64) -> Result<Vec<Row>, String> {
     let account = car.account()?;
     let plates = Plates::of(&account).map_err(|error| error.to_string())?;
     let earned = account.earnings(from_ms, to_ms).await.map_err(|error| error.to_string())?;
-    Ok(earned.iter().map(|earned| row(car, plates.in_ride(earned.ride.ride), earned)).collect())
-}
-
-fn row(car: &Car, plate: &str, earned: &RideEarnings) -> Row {
-    let ride = RideJson::new(&earned.ride, false);
-    let (account, balance) = (ride.account.as_ref(), ride.summary.balance.as_ref());
-    Row {
+    let row = |earned: &RideEarnings| Row {
         car: car.name().to_owned(),
-        plate: plate.to_owned(),
-        currency: earned.currency.to_string(),
-        total: total(&ride).cloned(),
-        signed_by_rider: ride.summary.claimed.is_none(),
-        extras: extras(&ride).cloned(),
-        tip: account.map(|account| account.tip.clone()),
-        paid: account.and_then(|account| account.paid.clone()),
-        refunded: account.and_then(|account| account.refunded.clone()),
-        balance: balance.map(|balance| balance.state.clone()),
-        open: balance.and_then(|balance| balance.sum.clone()),
-        disputed: ride.summary.disputed,
-        taximeter: ride.taximeter,
-        corrected: ride.corrected,
-        time: ride.created,
-        ride: ride.summary.name,
-        ride_id: ride.summary.ride_id,
-        agreement: ride.summary.agreement,
-        state: ride.summary.state,
-    }
+        plate: plates.in_ride(earned.ride.ride).to_owned(),
+        ..Row::new(&earned.ride, Some(earned))
+    };
+    Ok(earned.iter().map(row).collect())
 }

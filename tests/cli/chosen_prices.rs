@@ -96,6 +96,40 @@ fn a_whole_number_that_may_mean_whole_units_is_refused_with_both_readings() {
 }
 
 #[test]
+fn a_flag_a_file_and_a_change_need_the_same_confirmation_of_doubtful_prices() {
+    for (prices, doubt) in [
+        ("base=0.04,per_km=0.02,per_min=0,minimum=0.06,currency=EUR", "base is 0.04 EUR"),
+        ("base=0,per_km=0,per_min=0,minimum=0,currency=EUR", "every ride would be free"),
+        ("base=2.50,per_km=1.20,per_min=0.30,minimum=5.00,currency=XXQ", "XXQ is no currency"),
+    ] {
+        let place = Place::new("doubts");
+        let file = format!("[driver.tariff]\n{}'\n", prices.replace('=', "='").replace(',', "'\n"));
+        std::fs::write(place.path("prices.toml"), file).unwrap();
+        let node = place.node(&["driver", "--at", AT]);
+        for said in [
+            place.refused(2, &["offer", "--tariff", prices]),
+            place.refused(7, &["fleet", "--no-mdns", "--tariff", prices]),
+            place.refused(7, &["--config", "prices.toml", "config", "check", "--role", "driver"]),
+        ] {
+            assert!(said.contains(doubt) && said.contains("sure=true"), "{said}");
+        }
+        assert_eq!(place.json(0, &["offer"])["tariff"]["currency"], "USD");
+        let confirmed = change(&place, &format!("{prices},sure=true"));
+        node.terminate();
+        assert!(place.refused(7, &["driver", "--no-mdns", "--tariff", prices]).contains(doubt));
+        let _node = place.node(&["driver", "--at", AT]);
+        assert_eq!(place.json(0, &["offer"])["tariff"], confirmed, "a saved offer is not questioned again");
+    }
+}
+
+#[test]
+fn a_low_price_with_decimals_needs_no_confirmation() {
+    let place = Place::new("low-prices");
+    let _node = place.node(&["driver", "--at", AT, "--tariff", "km=0.30"]);
+    assert_eq!(change(&place, "min=0.05")["per_min"], 5);
+}
+
+#[test]
 fn a_fee_above_its_bound_is_refused_and_a_chosen_one_outlasts_lower_prices() {
     let place = Place::new("fees");
     let too_high = format!("{OWN},no_show_fee=20.00");
@@ -104,6 +138,7 @@ fn a_fee_above_its_bound_is_refused_and_a_chosen_one_outlasts_lower_prices() {
     assert!(place.refused(2, &["offer", "--tariff", "no_show_fee=20.00"]).contains("at most 12.00 EUR"));
     change(&place, "cancel_fee=10.00");
     assert_eq!(change(&place, "minimum=6.00")["cancel_fee"], 600);
+    assert!(place.refused(0, &["offer"]).contains("cancel_fee of 10.00 EUR is capped at 6.00 EUR"));
     node.terminate();
     let _node = place.node(&["driver", "--at", AT]);
     assert_eq!(place.json(0, &["offer"])["tariff"]["cancel_fee"], 600);

@@ -33,7 +33,7 @@ async fn every_currency_is_read_and_shown_alike_by_flag_file_and_api() {
         let price = format!("1234{}", &".5678"[..if digits == 0 { 0 } else { digits as usize + 1 }]);
         let minor: u32 = price.replace('.', "").parse().expect("digits");
 
-        let tariff = format!("base={price},km={price},min={price},minimum={price},currency={code}");
+        let tariff = format!("base={price},km={price},min={price},minimum={price},currency={code},sure");
         let (shown, err) = texts(&place.run(&["offer", "--tariff", &tariff]));
         assert!(shown.contains(&format!("+ {price} {code} per km")), "{code}: {shown}{err}");
         let offer: Value = api.get("/v1/offer").await.expect("an offer");
@@ -75,9 +75,10 @@ fn a_whole_number_is_never_silently_a_hundredth() {
     assert!(place.refused(2, &["offer", "--tariff", "km=3000"]).contains("3000.00 if you mean 3000 IDR"));
     assert!(place.refused(2, &["offer", "--tariff", "km=50000"]).contains("50000.00 if you mean 50000 IDR"));
     assert!(place.refused(2, &["offer", "--tariff", "km=2.500.00"]).contains("no sum of money"));
-    // An offer that was made stays what it was, however low, and the driver is told.
+    // An offer that was confirmed stays what it was, however low, and the driver is told.
     let unusual = "far from the usual ones: per_km is 25 IDR";
-    assert!(place.refused(0, &["offer", "--tariff", "km=25.00"]).contains(unusual));
+    assert!(place.refused(2, &["offer", "--tariff", "km=25.00"]).contains(unusual));
+    place.json(0, &["offer", "--tariff", "km=25.00,sure"]);
     assert_eq!(driver.terminate(), Some(0));
     assert!(place.refused(0, &["config", "check"]).contains(unusual));
     let banner = place.driver(&[]).stderr();
@@ -88,7 +89,7 @@ fn a_whole_number_is_never_silently_a_hundredth() {
 #[cfg_attr(lacks = "script", ignore = "needs the program script, for a terminal")]
 fn a_rider_is_asked_about_a_dear_car_that_has_no_other_to_compare() {
     let place = Place::new("asked");
-    let _driver = place.driver(&["--tariff", "base=900.00,km=0,min=0"]);
+    let _driver = place.driver(&["--tariff", "base=900.00,km=0,min=0,sure"]);
     let _rider = place.rider(&[]);
     place.wait_offer(&place.home("rider"));
     let home = text(&place.home("rider"));

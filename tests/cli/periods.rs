@@ -103,10 +103,13 @@ fn a_period_whose_price_or_minutes_are_in_doubt_is_refused() {
 }
 
 #[test]
-fn a_period_gets_the_warnings_of_the_usual_tariff() {
+fn a_period_gets_the_refusals_and_warnings_of_the_usual_tariff() {
+    let unsure = with_periods("name = 'night'\ntariff.per_km = '144.00'");
+    let said = unsure.refused(7, &["--config", "driver.toml", "driver", "--no-mdns"]);
+    assert!(said.contains("line 5: check your prices") && said.contains("sure=true"), "{said}");
     for (lines, warning) in [
         ("tariff.wait_per_min = '1.69'", "\"night\": wait_per_min of 1.69 USD is capped at 1.00 USD"),
-        ("tariff.per_km = '144.00'", "\"night\": check your prices"),
+        ("tariff.per_km = '144.00'\n[driver.tariff]\nsure = true", "\"night\": check your prices"),
     ] {
         let place = with_periods(&format!("name = 'night'\n{lines}"));
         let said = |command: &[&str]| place.refused(0, &[&["--config", "driver.toml"], command].concat());

@@ -118,7 +118,7 @@ fn the_latest_price_survives_a_restart() {
     let driver = starts_with(&["--tariff", "km=140"], "1.40");
     driver.kill();
     // Fees that are not set follow the prices.
-    let driver = starts_with(&["--tariff", "base=0,km=0,min=0,minimum=0"], "0.00");
+    let driver = starts_with(&["--tariff", "base=0,km=0,min=0,minimum=0,sure"], "0.00");
     assert_eq!(driver.terminate(), Some(0));
 }
 

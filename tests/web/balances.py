@@ -15,7 +15,7 @@ from taximeter import SMALL
 from together import go_to
 from town import AT, main
 
-FLAT = "base=0,km=0.01,min=0,minimum=12.00,currency=USD"
+FLAT = "base=0,km=0.01,min=0,minimum=12.00,currency=USD,sure"
 
 # Notes whether a button is off at the moment at which it first has this text.
 WATCH_BUTTON = """text => new MutationObserver((_, observer) => {

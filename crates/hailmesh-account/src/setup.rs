@@ -73,7 +73,7 @@ impl AccountSetup {
                     missing.join(", ")
                 ));
             }
-            saved.check_fees(&settings.driver)?;
+            saved.check_prices(&settings.driver)?;
             saved_offer = Some(saved);
             shift = Shift::read(Arc::clone(&storage), &mut settings.driver)?;
             // With a wrong value the node does not start, and names it.

@@ -8,9 +8,9 @@
 #[cfg(not(target_family = "wasm"))]
 pub use crate::native::config::{Loaded, expand_home, from_keys, load, load_with};
 pub use crate::settings::{
-    ApiSettings, ConfigError, DriverSettings, ENV_PREFIX, FEES, KEYS, Key, LogSettings, NetworkSettings,
-    PolicySettings, REQUIRED_PRICES, RiderSettings, SettingSource, Settings, StoreSettings, TariffNotice,
-    TariffSettings, TimerSettings, ValueError, VehicleSettings, WHOLE_NUMBER, example_toml,
-    fit_tariff_messages, out_of_bounds, price, tariff_overrides,
+    ApiSettings, CONFIRM_PRICES, ConfigError, DriverSettings, ENV_PREFIX, FEES, KEYS, Key, LogSettings,
+    NetworkSettings, PolicySettings, PriceDoubt, REQUIRED_PRICES, RiderSettings, SettingSource, Settings,
+    StoreSettings, TariffNotice, TariffSettings, TimerSettings, ValueError, VehicleSettings, WHOLE_NUMBER,
+    example_toml, fit_tariff_messages, out_of_bounds, price, tariff_overrides, unchanged_prices,
 };
 pub use crate::settings::{WrittenPeriod, WrittenPeriods, tariff_warnings};

@@ -318,21 +318,6 @@ impl Client {
         self.answer(self.request(reqwest::Method::PUT, path).json(body)).await
     }
 
-    /// As [`Client::put`], and returns the warnings of the node, too.
-    ///
-    /// # Errors
-    /// As [`Client::get`].
-    pub async fn put_with_warnings<T: DeserializeOwned>(
-        &self,
-        path: &str,
-        body: &impl Serialize,
-    ) -> Result<(T, Vec<String>), Failure> {
-        let response = self.granted(self.request(reqwest::Method::PUT, path).json(body)).await?;
-        let warnings = response.headers().get_all("hailmesh-warning").iter();
-        let warnings = warnings.filter_map(|warning| Some(warning.to_str().ok()?.to_owned())).collect();
-        Ok((response.json().await.map_err(|error| self.gone(&error.without_url().to_string()))?, warnings))
-    }
-
     /// DELETE.
     ///
     /// # Errors

@@ -108,3 +108,38 @@ async fn a_simulated_fleet_pauses_by_the_clock_of_the_city_and_carries_its_rider
     );
     assert_eq!(city.call("GET report").await["safety_faults"], json!([]));
 }
+
+#[tokio::test]
+async fn a_real_and_a_simulated_fleet_refuse_the_prices_that_the_terminal_refuses() {
+    let place = Place::of_new_user("fleet-prices");
+    let (_fleet, real) = start(&place, &[]);
+    let (_server, [_, simulated, _]) = open_city(&place, &["--no-riders"]).await;
+    for fleet in [real, simulated] {
+        let usual = fleet.add_car("17").await["offer"].take();
+        let whole_units = json!({ "base": 4, "per_km": 2, "per_min": 0, "minimum": 6 });
+        for (tariff, status, words) in [
+            (whole_units.clone(), 422, "base is 0.04 USD"),
+            (json!({ "minimum": 60 }), 422, "counts the smallest unit: minimum is 0.60 USD"),
+            (json!({ "cancel_fee": 5 }), 422, "cancel_fee is 0.05 USD"),
+            (
+                json!({ "base": 3.9 }),
+                400,
+                "tariff.base: expected a whole number of the currency's smallest unit",
+            ),
+        ] {
+            for line in ["PUT cars/17", "PUT cars/17/offer", "PUT cars/18"] {
+                fleet.refuses(line, json!({ "tariff": tariff }), status, words).await;
+            }
+        }
+        let cars = fleet.call("GET cars").await;
+        assert_eq!(Vec::from_iter(items(&cars).iter().map(|car| &car["offer"])), [&usual]);
+        let confirmed =
+            fleet.send("PUT cars/17?sure=true", json!({ "tariff": whole_units })).await["offer"].take();
+        assert_eq!(confirmed["tariff"]["base"], 4);
+        assert_eq!(
+            fleet.send("PUT cars/17", confirmed.clone()).await["offer"],
+            confirmed,
+            "it can be sent back"
+        );
+    }
+}

@@ -61,7 +61,11 @@ pub async fn own_periods(
     let named = named.map_err(|why| format!("driver.time_zone = {why}"))?;
     let Some((written, origin)) = &driver.periods else { return Ok(None) };
     let usual = driver.tariff.tariff().map_err(|error| error.to_string())?;
-    let list = written.read(usual.currency).map_err(|why| format!("driver.periods ({origin}): {why}"))?;
+    let refuse = |why| format!("driver.periods ({origin}): {why}");
+    let list = written.read(usual.currency).map_err(refuse)?;
+    if !driver.tariff.sure {
+        written.check_prices(&list, &usual).map_err(refuse)?;
+    }
     let map = map.open().await;
     let town = driver.position().ok().flatten().or_else(|| map.as_ref()?.about().middle());
     let roads = async { map.as_ref().filter(|_| named.is_none())?.roads().await.ok()? }.await;

@@ -37,8 +37,8 @@ pub struct SavedOffer {
     /// Whether the file is based on another configuration.
     is_old: bool,
     changed: Vec<(String, Value)>,
-    /// The fees that this start does not set anew.
-    kept_fees: Vec<&'static str>,
+    /// The currency, the prices and the fees that this start does not set anew.
+    kept_prices: Vec<&'static str>,
     /// Whether the settings have their prices from the last offer.
     has_prices: bool,
     /// As [`StoredOffer::own`].
@@ -98,26 +98,31 @@ impl SavedOffer {
             let DriverSettings { customers, next_ride, taximeter, time_zone, periods, .. } =
                 std::mem::take(settings);
             *settings = DriverSettings { customers, next_ride, taximeter, time_zone, periods, ..offer };
+            settings.tariff.sure = now["tariff"]["sure"] == true;
         }
         let after = serde_json::to_value(&*settings).map_err(unreadable)?;
-        let is_kept = |fee: &&str| !is_new(&configured["tariff"][fee], &was["tariff"][fee]);
+        let has_prices = offered["tariff"]["currency"] == settings.tariff.currency;
+        let is_kept = |name: &&str| {
+            let said = &configured["tariff"][name];
+            said.is_null() || has_prices && !is_new(said, &was["tariff"][name])
+        };
         Ok(Self {
             is_old: if was.is_null() { sets_anything(&configured) } else { configured != was },
             changed: changes("driver", &now, &after),
-            kept_fees: FEES.into_iter().filter(is_kept).collect(),
-            has_prices: offered["tariff"]["currency"] == settings.tariff.currency,
+            kept_prices: REQUIRED_PRICES.into_iter().chain(FEES).filter(is_kept).collect(),
+            has_prices,
             own: Mutex::new(own),
             document,
             configured,
         })
     }
 
-    /// Checks the fees that this start sets anew against their bounds.
+    /// Checks the prices and the fees that this start sets anew.
     ///
     /// # Errors
-    /// The first that is too high.
-    pub fn check_fees(&self, settings: &DriverSettings) -> Result<(), String> {
-        settings.tariff.tariff_keeping(&self.kept_fees).map(drop).map_err(|error| error.to_string())
+    /// A fee that is too high, or prices that the driver has to confirm.
+    pub fn check_prices(&self, settings: &DriverSettings) -> Result<(), String> {
+        settings.tariff.new_tariff(&self.kept_prices).map(drop)
     }
 
     /// Whether the last offer had prices, in the currency of the settings.

@@ -3,7 +3,9 @@
 
 use hailmesh_account::FEATURE_NAMES;
 use hailmesh_node::SearchRequest;
-use hailmesh_node::config::{FEES, RiderSettings, fit_tariff_messages, out_of_bounds};
+use hailmesh_node::config::{
+    CONFIRM_PRICES, FEES, PriceDoubt, RiderSettings, fit_tariff_messages, out_of_bounds, unchanged_prices,
+};
 use hailmesh_node::market::codes::Refusal;
 use hailmesh_node::market::{Action, Role};
 use hailmesh_node::market::{Completion, DriverProfile, RideOrder, TaximeterReading, Waypoint};
@@ -257,12 +259,13 @@ fn pickup_within(ms: u32) -> Result<Duration, Problem> {
     }
 }
 
-/// The profile of a driver with the fees that it has chosen, and warnings about its tariff; missing fields stay unchanged.
+/// The profile of a driver with the fees that it has chosen; missing fields stay unchanged. New prices that are in
+/// doubt need a driver who `is_sure`.
 pub(crate) fn profile_from_json(
     json: ProfileJson,
     before: Option<DriverProfile>,
-) -> Result<(DriverProfile, Vec<Message>), Problem> {
-    let mut warnings = Vec::new();
+    is_sure: bool,
+) -> Result<DriverProfile, Problem> {
     let mut profile = before.unwrap_or_else(|| DriverProfile {
         class: Class::STANDARD,
         seats: Seats::ONE,
@@ -292,19 +295,19 @@ pub(crate) fn profile_from_json(
         let mut published = profile.tariff;
         published.cap_fees();
         profile.tariff = tariff(json, profile.tariff)?;
-        let fees = [
-            ("wait_per_min", json.wait_per_min, published.wait_per_min),
-            ("cancel_fee", json.cancel_fee, published.cancel_fee),
-            ("no_show_fee", json.no_show_fee, published.no_show_fee),
-        ];
         // A client may send back the offer that it has read.
-        let kept = fees.into_iter().filter(|(_, said, was)| said.is_none_or(|fee| fee == *was));
-        let kept: Vec<&str> = kept.map(|(name, ..)| name).collect();
-        warnings = fit_tariff_messages(&mut { profile.tariff }, &kept).map_err(|error| {
+        let mut kept = unchanged_prices(&profile.tariff, &published);
+        let fees = FEES.into_iter().zip([json.wait_per_min, json.cancel_fee, json.no_show_fee]);
+        kept.extend(fees.filter(|(_, said)| said.is_none()).map(|(name, _)| name));
+        fit_tariff_messages(&mut { profile.tariff }, &kept).map_err(|error| {
             let in_money = out_of_bounds(&error, profile.tariff.currency).to_string();
             let text = if FEES.contains(&error.field) { in_money } else { error.to_string() };
             bad_value(Message::from(error).with_text(text))
         })?;
+        if let Some(doubt) = PriceDoubt::of_whole_numbers(&profile.tariff, &kept).filter(|_| !is_sure) {
+            let text = format!("{}; {CONFIRM_PRICES}", doubt.message());
+            return Err(bad_value(doubt.message().with_text(text)));
+        }
     }
     if let Some(mode) = &json.accept {
         profile.accept_mode = match mode.as_str() {
@@ -330,7 +333,7 @@ pub(crate) fn profile_from_json(
         profile.vehicle.model = text("vehicle.model", model)?;
         profile.vehicle.colour = text("vehicle.colour", colour)?;
     }
-    Ok((profile, warnings))
+    Ok(profile)
 }
 
 /// The changed tariff; missing fields stay unchanged, but fees that followed from the prices
@@ -472,22 +475,21 @@ mod tests {
 
     #[test]
     fn a_part_of_an_offer_can_be_changed() {
-        let (first, _) =
-            profile_from_json(ProfileJson { seats: Some(3), ..ProfileJson::default() }, None).unwrap();
+        let first =
+            profile_from_json(ProfileJson { seats: Some(3), ..ProfileJson::default() }, None, false).unwrap();
         let json = ProfileJson { accept: Some("ask".into()), ..ProfileJson::default() };
-        let (second, _) = profile_from_json(json, Some(first)).unwrap();
+        let second = profile_from_json(json, Some(first), false).unwrap();
         assert_eq!((second.seats.get(), second.accept_mode), (3, AcceptMode::Ask));
         // Fees that are not set follow the prices.
         let cheap = TariffChangeJson { base: Some(0), minimum: Some(200), ..TariffChangeJson::default() };
         let changed = tariff(&cheap, Tariff::default()).unwrap();
         assert_eq!((changed.cancel_fee, changed.no_show_fee), (120, 200));
-        // A fee that was set stays the choice, and the driver hears that it is capped.
+        // A fee that was set stays the choice.
         let named = DriverProfile { tariff: Tariff { cancel_fee: 250, ..Tariff::default() }, ..second };
         let json = ProfileJson { tariff: Some(cheap), ..ProfileJson::default() };
-        let (third, capped) = profile_from_json(json, Some(named)).unwrap();
+        let third = profile_from_json(json, Some(named), false).unwrap();
         assert_eq!(third.tariff.cancel_fee, 250);
-        assert!(capped[0].text.starts_with("cancel_fee of 2.50 USD is capped at 2.00 USD"), "{capped:?}");
         let json = ProfileJson { precision: Some(6), ..ProfileJson::default() };
-        assert!(profile_from_json(json, None).unwrap_err().detail.contains("7 to 10"));
+        assert!(profile_from_json(json, None, false).unwrap_err().detail.contains("7 to 10"));
     }
 }

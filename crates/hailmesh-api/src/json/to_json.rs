@@ -122,6 +122,7 @@ pub(crate) fn own_offer_json(snapshot: &Snapshot, offered: Option<&DriverProfile
         seq,
         issued,
         profile: offered.map(profile_json),
+        capped_fees: Vec::new(),
     })
 }
 

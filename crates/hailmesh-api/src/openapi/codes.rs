@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use hailmesh_account::{AccountRefusal, BookingNotice};
 use hailmesh_coop::OfficeRefusal;
 use hailmesh_coop::booking::{BookingAlert, BookingRefusal};
-use hailmesh_node::config::TariffNotice;
+use hailmesh_node::config::{PriceDoubt, TariffNotice};
 use hailmesh_node::market::codes::{BoardingRefusal, Notice, Objection, Reason, Refusal, WaitsFor};
 use hailmesh_pay::PayeeRefusal;
 use hailmesh_types::InputRefusal;
@@ -18,7 +18,7 @@ use crate::http::refusal::ApiRefusal;
 type Codes = &'static [(&'static str, &'static [&'static str])];
 
 /// Every enum of messages that reaches a client, by the kind of its messages.
-const CODES: [(&str, Codes); 15] = [
+const CODES: [(&str, Codes); 16] = [
     ("notice", Notice::CODES),
     ("notice", TariffNotice::CODES),
     ("notice", BookingNotice::CODES),
@@ -27,6 +27,7 @@ const CODES: [(&str, Codes); 15] = [
     ("waits_for", WaitsFor::CODES),
     ("objection", Objection::CODES),
     ("refusal", Refusal::CODES),
+    ("refusal", PriceDoubt::CODES),
     ("refusal", BoardingRefusal::CODES),
     ("refusal", InputRefusal::CODES),
     ("refusal", PayeeRefusal::CODES),

@@ -2,8 +2,8 @@
 
 use axum::Json;
 use axum::extract::State;
-use axum::http::{HeaderMap, HeaderName};
 use hailmesh_account::{Account, AccountRefusal, Error};
+use hailmesh_node::config::{FEES, fit_tariff_messages};
 use hailmesh_node::market::Action;
 use serde_json::Value;
 
@@ -12,10 +12,6 @@ use crate::http::extract::{Body, Params};
 use crate::json::from_json::profile_from_json;
 use crate::json::to_json::{own_offer_json, profile_json};
 use crate::schemas::{Code, DoneJson, OfferQuery, OwnOfferJson, Problem, ProfileJson, TariffChangeJson};
-
-const WARNING_HEADER: HeaderName = HeaderName::from_static("hailmesh-warning");
-/// The answer takes no later field, since clients send it back as a request.
-const WARNING_MESSAGES_HEADER: HeaderName = HeaderName::from_static("hailmesh-warning-messages");
 
 /// The offer of this node, published or not. It has no tariff until the driver has chosen one.
 #[utoipa::path(get, path = "/v1/offer", tag = "offers", responses(
@@ -26,7 +22,10 @@ pub(crate) async fn get(State(app): State<App>) -> Result<Json<OwnOfferJson>, Pr
     let status = app.node.status().await?;
     let offer = own_offer_json(&status.snapshot, app.account.offer().as_ref())
         .ok_or_else(|| Problem::new(Code::NoOffer, "this node offers nothing"))?;
-    Ok(Json(OwnOfferJson { profile: shown_profile(&app.account), ..offer }))
+    let chosen = app.account.chosen_offer();
+    let capped_fees =
+        chosen.and_then(|mut chosen| fit_tariff_messages(&mut chosen.tariff, &FEES).ok()).unwrap_or_default();
+    Ok(Json(OwnOfferJson { profile: shown_profile(&app.account), capped_fees, ..offer }))
 }
 
 /// The driver's offer, without prices that it has not chosen.
@@ -43,29 +42,29 @@ const fn has_all_prices(tariff: &TariffChangeJson) -> bool {
 
 /// Starts offering rides, or changes the offer. Missing fields stay unchanged. The offer survives a restart, until its
 /// configuration changes. A driver without prices must send the currency and all four. A new fee above its bound is
-/// refused, and an earlier one is capped for as long as the other prices require that.
+/// refused, and an earlier one is capped for as long as the other prices require that. Prices count the currency's smallest
+/// unit. New ones that may be a slip are refused until `sure` confirms them.
 #[utoipa::path(put, path = "/v1/offer", tag = "offers", params(OfferQuery), request_body = ProfileJson, responses(
-    (status = 200, description = "The whole offer", body = ProfileJson,
-        headers(("Hailmesh-Warning" = String, description = "What the driver should know about capped fees or unusual prices"),
-            ("Hailmesh-Warning-Messages" = String, description = "The same as a JSON array of Message"))),
+    (status = 200, description = "The whole offer", body = ProfileJson),
     (status = 409, description = "Not a driver, without prices, or in a co-op without a valid credential", body = Problem),
-    (status = 422, description = "A value is not allowed, also by the credential or the fare band", body = Problem)
+    (status = 422, description = "A value is not allowed, also by the credential or the fare band, or prices need `sure`", body = Problem)
 ))]
 pub(crate) async fn put(
     State(app): State<App>,
     Params(query): Params<OfferQuery>,
     body: Body<ProfileJson>,
-) -> Result<(HeaderMap, Json<ProfileJson>), Problem> {
-    let warnings = change_offer(&app.account, body, query.online != Some(false)).await?;
-    Ok((warnings, Json(shown_profile(&app.account).unwrap_or_default())))
+) -> Result<Json<ProfileJson>, Problem> {
+    change_offer(&app.account, body, query.online != Some(false), query.sure == Some(true)).await?;
+    Ok(Json(shown_profile(&app.account).unwrap_or_default()))
 }
 
-/// Applies the body of `PUT /v1/offer`, and returns the headers with its warnings.
+/// Applies the body of `PUT /v1/offer`.
 pub(crate) async fn change_offer(
     account: &Account,
     body: Body<ProfileJson>,
     go_online: bool,
-) -> Result<HeaderMap, Problem> {
+    is_sure: bool,
+) -> Result<(), Problem> {
     account.restore_coop().await;
     let before = account.chosen_offer();
     let vehicle = before.as_ref().and_then(|before| profile_json(before).vehicle);
@@ -74,19 +73,14 @@ pub(crate) async fn change_offer(
     if first_prices == Some(false) {
         return Err(Error::BadValue(AccountRefusal::PricesMissing.into()).into());
     }
-    let (profile, warnings) = profile_from_json(change, before)?;
+    let profile = profile_from_json(change, before, is_sure)?;
     if first_prices.is_some() {
         account.choose_prices(profile.clone())?;
     }
     account.change_offer(profile, go_online).await?;
     account
         .keep_own_settings(setting_keys("driver", &serde_json::from_slice(&body.1).unwrap_or_default()))?;
-    // Each in one header, because a browser would join several with commas.
-    let english = warnings.iter().map(|warning| warning.text.as_str()).collect::<Vec<_>>().join("; ");
-    let headers =
-        [(WARNING_HEADER, english), (WARNING_MESSAGES_HEADER, serde_json::json!(warnings).to_string())];
-    let headers = headers.into_iter().filter(|_| !warnings.is_empty());
-    Ok(headers.filter_map(|(name, value)| Some((name, value.parse().ok()?))).collect())
+    Ok(())
 }
 
 /// The keys of the configuration for the values that a body names, such as `driver.tariff.base`.

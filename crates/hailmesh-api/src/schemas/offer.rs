@@ -1,6 +1,8 @@
 //! The offer of a driver.
 
-use serde::{Deserialize, Serialize};
+use hailmesh_types::Message;
+use serde::de::Error as _;
+use serde::{Deserialize, Deserializer, Serialize};
 use utoipa::ToSchema;
 
 /// The tariff of a driver; amounts in minor units.
@@ -40,25 +42,38 @@ pub struct TariffChangeJson {
     /// ISO 4217.
     pub currency: Option<String>,
     /// The flat charge of every ride.
+    #[serde(deserialize_with = "minor_units")]
     pub base: Option<u32>,
     /// The price of a kilometre.
+    #[serde(deserialize_with = "minor_units")]
     pub per_km: Option<u32>,
     /// The price of a minute under way.
+    #[serde(deserialize_with = "minor_units")]
     pub per_min: Option<u32>,
     /// The least fare, before waiting.
+    #[serde(deserialize_with = "minor_units")]
     pub minimum: Option<u32>,
     /// The price of a minute of waiting beyond `wait_free_ms`.
+    #[serde(deserialize_with = "minor_units")]
     pub wait_per_min: Option<u32>,
     /// Free waiting time.
     pub wait_free_ms: Option<u32>,
     /// The fee of a rider who cancels late.
+    #[serde(deserialize_with = "minor_units")]
     pub cancel_fee: Option<u32>,
     /// How long after the agreement the rider cancels free of charge.
     pub cancel_free_ms: Option<u32>,
     /// The fee of a rider who does not come.
+    #[serde(deserialize_with = "minor_units")]
     pub no_show_fee: Option<u32>,
     /// Factor on base, distance and time, in thousandths.
     pub surge: Option<u16>,
+}
+
+/// Reads a price, and tells the sender of one such as `3.9` in which unit prices count.
+fn minor_units<'de, D: Deserializer<'de>>(input: D) -> Result<Option<u32>, D::Error> {
+    let expected = "expected a whole number of the currency's smallest unit, such as 390 for 3.90 EUR";
+    Option::deserialize(input).map_err(|_| D::Error::custom(expected))
 }
 
 /// The vehicle, shown to a rider once the ride is firm. In a change, missing fields stay unchanged.
@@ -80,6 +95,9 @@ pub struct VehicleJson {
 pub struct OfferQuery {
     /// `false`: a driver that is offline stays so. The default is `true`.
     pub online: Option<bool>,
+    /// Whether the driver has checked the prices again, after `unusual_prices`, `low_prices`, `free_rides` or
+    /// `unknown_currency`.
+    pub sure: Option<bool>,
 }
 
 /// The offer of this node.
@@ -94,6 +112,10 @@ pub struct OwnOfferJson {
     /// The offer's content, of a driver.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub profile: Option<ProfileJson>,
+    /// In `GET /v1/offer`, a notice for each chosen fee that the other prices cap at present. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(value_type = Vec<super::MessageSchema>, required = false)]
+    pub capped_fees: Vec<Message>,
 }
 
 /// The times at which a driver asks other prices than those of its offer.

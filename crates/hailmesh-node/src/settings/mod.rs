@@ -21,8 +21,8 @@ pub use error::ConfigError;
 pub(crate) use error::clipped;
 pub use periods::{WrittenPeriod, WrittenPeriods};
 pub use tariff::{
-    FEES, REQUIRED_PRICES, TariffNotice, WHOLE_NUMBER, fit_tariff_messages, out_of_bounds, price,
-    tariff_overrides, tariff_warnings,
+    CONFIRM_PRICES, FEES, PriceDoubt, REQUIRED_PRICES, TariffNotice, WHOLE_NUMBER, fit_tariff_messages,
+    out_of_bounds, price, tariff_overrides, tariff_warnings, unchanged_prices,
 };
 pub use template::{ENV_PREFIX, KEYS, Key, example_toml};
 
@@ -286,6 +286,9 @@ pub struct TariffSettings {
     /// Whether the driver takes the example prices for those that it does not name.
     #[serde(deserialize_with = "lenient::flag")]
     pub example: bool,
+    /// Whether the driver confirms prices that are in doubt, such as ones far from the usual ones.
+    #[serde(deserialize_with = "lenient::flag", skip_serializing_if = "std::ops::Not::not")]
+    pub sure: bool,
     /// The currency code: ISO 4217, three upper-case letters.
     #[serde(deserialize_with = "lenient::text")]
     pub currency: String,
@@ -337,6 +340,7 @@ impl TariffSettings {
         let price = |cents: u32| tariff::usual(cents, currency).number();
         Self {
             example: false,
+            sure: false,
             currency: currency.to_string(),
             base: price(tariff.base),
             per_km: price(tariff.per_km),

@@ -7,6 +7,8 @@ use hailmesh_types::{Currency, PERIODS_MAX, Period, PeriodError, Periods, Tariff
 use serde::Deserialize;
 use toml::{Spanned, Value};
 
+use super::tariff::{PriceDoubt, unchanged_prices};
+
 /// One table of `[[periods]]`.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -84,6 +86,18 @@ impl WrittenPeriods {
             return Err(self.mistake(PERIODS_MAX, &format!("expected at most {PERIODS_MAX} periods")));
         }
         self.list.iter().map(|written| self.read_one(written, &price)).collect()
+    }
+
+    /// Checks the prices of the periods that were read from this text, as those of a new tariff are checked.
+    ///
+    /// # Errors
+    /// The first doubt, with its line.
+    pub fn check_prices(&self, periods: &[Period], usual: &Tariff) -> Result<(), String> {
+        periods.iter().enumerate().try_for_each(|(index, period)| {
+            let tariff = period.uncapped_tariff(usual);
+            let doubt = PriceDoubt::of(&tariff, &unchanged_prices(&tariff, usual));
+            doubt.map_or(Ok(()), |doubt| Err(self.mistake(index, &doubt.refusal())))
+        })
     }
 
     /// The warnings that each period's tariff would get as the usual one, except those that `usual` has itself.

@@ -14,13 +14,15 @@ use super::convert::{ValueError, small, span};
 pub const REQUIRED_PRICES: [&str; 5] = ["base", "per_km", "per_min", "minimum", "currency"];
 /// The keys of `driver.tariff` whose bounds follow from the other prices (P4.4).
 pub const FEES: [&str; 3] = ["wait_per_min", "cancel_fee", "no_show_fee"];
+/// Ends the refusal of prices that are in doubt. The words hold for a flag, a setting and a query alike.
+pub const CONFIRM_PRICES: &str = "if that is right, confirm the tariff with sure=true";
 /// Ends what an error says about a price without a decimal point.
 pub const WHOLE_NUMBER: &str = "a whole number counts the smallest unit";
 /// A whole number below a third of the usual price is refused: the user may have meant euros, not cents.
 const WHOLE_NUMBER_DIVISOR: u64 = 3;
 /// `1.200` is a decimal price if it is at least a tenth of the usual one.
 const DECIMAL_DIVISOR: u64 = 10;
-/// Any price gets a warning below the usual one divided by the first of these, and above it times the second.
+/// Any price needs a confirmation below the usual one divided by the first of these, and above it times the second.
 const UNUSUAL_PRICE_FACTORS: (u64, u64) = (20, 100);
 
 messages! {
@@ -28,12 +30,90 @@ messages! {
     pub enum TariffNotice {
         FeeCapped { field: &'static str, asked: Money, most: Money } = "fee_capped" =>
             format!("{field} of {asked} is capped at {most}, the most that the other prices allow"),
-        UnusualPrices { prices: Vec<Message> } = "unusual_prices" => format!(
-            "check your prices, which are far from the usual ones: {}",
-            prices.iter().map(Message::to_string).collect::<Vec<_>>().join(", ")
-        ),
         Price { field: &'static str, sum: Money } = "price" => format!("{field} is {sum}"),
     }
+}
+
+messages! {
+    /// Why new prices are refused until the driver confirms them.
+    pub enum PriceDoubt {
+        UnknownCurrency { currency: String } = "unknown_currency" =>
+            format!("{currency} is no currency that Hailmesh knows"),
+        FreeRides = "free_rides" => "all four prices are 0, so every ride would be free",
+        UnusualPrices { prices: Vec<Message> } = "unusual_prices" =>
+            format!("check your prices, which are far from the usual ones: {}", in_words(prices)),
+        LowPrices { prices: Vec<Message> } = "low_prices" =>
+            format!("check your prices, which are low because {WHOLE_NUMBER}: {}", in_words(prices)),
+    }
+}
+
+impl PriceDoubt {
+    /// The doubt about a tariff, however its prices were written. `kept` names the values that the driver has chosen
+    /// before, which are not questioned again.
+    #[must_use]
+    pub fn of(tariff: &Tariff, kept: &[&str]) -> Option<Self> {
+        let currency = tariff.currency;
+        if hour_value(None, currency).is_none() && !kept.contains(&"currency") {
+            return Some(Self::UnknownCurrency { currency: currency.to_string() });
+        }
+        let rates = || named_prices(tariff).into_iter().filter(|(name, _)| !FEES.contains(name));
+        if rates().all(|(_, minor)| minor == 0) && rates().any(|(name, _)| !kept.contains(&name)) {
+            return Some(Self::FreeRides);
+        }
+        let prices = new_prices(tariff, kept, |name, minor| {
+            let usual = usual_price(name, currency);
+            let is_far = minor * UNUSUAL_PRICE_FACTORS.0 < usual || minor > usual * UNUSUAL_PRICE_FACTORS.1;
+            is_far && minor > 0 && !FEES.contains(&name)
+        });
+        (!prices.is_empty()).then_some(Self::UnusualPrices { prices })
+    }
+
+    /// As [`PriceDoubt::of`], for prices that were written as whole numbers. It adds those that [`price`] refuses.
+    #[must_use]
+    pub fn of_whole_numbers(tariff: &Tariff, kept: &[&str]) -> Option<Self> {
+        let prices = new_prices(tariff, kept, |name, minor| {
+            is_too_low(name, minor, tariff.currency, WHOLE_NUMBER_DIVISOR)
+        });
+        Self::of(tariff, kept).or((!prices.is_empty()).then_some(Self::LowPrices { prices }))
+    }
+
+    /// The refusal of a setting or a flag, with its remedy.
+    pub(super) fn refusal(&self) -> String {
+        format!("{}; {CONFIRM_PRICES} in --tariff or [driver.tariff]", self.message())
+    }
+}
+
+fn in_words(prices: &[Message]) -> String {
+    Vec::from_iter(prices.iter().map(Message::to_string)).join(", ")
+}
+
+const fn named_prices(tariff: &Tariff) -> [(&'static str, u32); 7] {
+    [
+        ("base", tariff.base),
+        ("per_km", tariff.per_km),
+        ("per_min", tariff.per_min),
+        ("minimum", tariff.minimum),
+        ("wait_per_min", tariff.wait_per_min),
+        ("cancel_fee", tariff.cancel_fee),
+        ("no_show_fee", tariff.no_show_fee),
+    ]
+}
+
+/// Names each price that is in doubt and is not kept.
+fn new_prices(tariff: &Tariff, kept: &[&str], is_in_doubt: impl Fn(&str, u64) -> bool) -> Vec<Message> {
+    let new = named_prices(tariff).into_iter().filter(|(name, _)| !kept.contains(name));
+    let said = |(field, minor): (&'static str, u32)| {
+        let sum = money(minor.into(), tariff.currency);
+        is_in_doubt(field, minor.into()).then(|| TariffNotice::Price { field, sum }.message())
+    };
+    new.filter_map(said).collect()
+}
+
+/// The names of the currency, the prices and the fees in which two tariffs agree. In another currency none does.
+#[must_use]
+pub fn unchanged_prices(tariff: &Tariff, before: &Tariff) -> Vec<&'static str> {
+    let same = named_prices(tariff).into_iter().filter(|price| named_prices(before).contains(price));
+    same.map(|(name, _)| name).chain(["currency"]).filter(|_| tariff.currency == before.currency).collect()
 }
 
 impl TariffSettings {
@@ -55,7 +135,16 @@ impl TariffSettings {
         Ok(tariff)
     }
 
-    /// The sentences of [`fit_tariff_messages`] about this tariff.
+    /// As [`TariffSettings::tariff_keeping`], for a tariff whose values are new but for those in `kept`.
+    ///
+    /// # Errors
+    /// Also a [`PriceDoubt`] about the new values, unless the driver is [sure](TariffSettings::sure).
+    pub fn new_tariff(&self, kept: &[&str]) -> Result<Tariff, String> {
+        let tariff = self.tariff_keeping(kept).map_err(|error| error.to_string())?;
+        PriceDoubt::of(&tariff, kept).filter(|_| !self.sure).map_or(Ok(tariff), |doubt| Err(doubt.refusal()))
+    }
+
+    /// The [warnings](tariff_warnings) of this tariff.
     #[must_use]
     pub fn warnings(&self) -> Vec<String> {
         self.as_written().map(tariff_warnings).unwrap_or_default()
@@ -92,14 +181,15 @@ impl TariffSettings {
     }
 }
 
-/// The warnings of a tariff whose fees are not capped yet.
+/// The warnings of a tariff whose fees are not capped yet: about those fees, and about prices in doubt.
 #[must_use]
 pub fn tariff_warnings(mut tariff: Tariff) -> Vec<String> {
-    fit_tariff_messages(&mut tariff, &FEES).into_iter().flatten().map(|message| message.text).collect()
+    let capped = fit_tariff_messages(&mut tariff, &FEES).into_iter().flatten();
+    capped.chain(PriceDoubt::of(&tariff, &[]).map(Message::from)).map(|message| message.text).collect()
 }
 
 /// Lowers the fees of a tariff to their bounds, and checks the rest (P4.4). Returns a message for each fee
-/// that it has lowered, and one about prices that are far from the usual ones in the currency.
+/// that it has lowered.
 ///
 /// # Errors
 /// The first field outside its bounds. Only the fees in `kept`, which the driver chose for other prices, are lowered
@@ -114,20 +204,7 @@ pub fn fit_tariff_messages(tariff: &mut Tariff, kept: &[&str]) -> Result<Vec<Mes
         let (asked, most) = (money(fee.value, tariff.currency), money(fee.max, tariff.currency));
         Ok(TariffNotice::FeeCapped { field: fee.field, asked, most }.message())
     };
-    capped.into_iter().map(said).chain(unusual_prices(tariff).map(Ok)).collect()
-}
-
-fn unusual_prices(tariff: &Tariff) -> Option<Message> {
-    let Tariff { currency, base, per_km, per_min, minimum, .. } = *tariff;
-    let unusual = |(name, minor): (&'static str, u32)| {
-        let (minor, usual) = (u64::from(minor), usual_price(name, currency));
-        let is_unusual =
-            minor > 0 && (minor * UNUSUAL_PRICE_FACTORS.0 < usual || minor > usual * UNUSUAL_PRICE_FACTORS.1);
-        is_unusual.then(|| TariffNotice::Price { field: name, sum: money(minor, currency) }.message())
-    };
-    let prices = [("base", base), ("per_km", per_km), ("per_min", per_min), ("minimum", minimum)];
-    let prices: Vec<Message> = prices.into_iter().filter_map(unusual).collect();
-    (!prices.is_empty()).then(|| TariffNotice::UnusualPrices { prices }.message())
+    capped.into_iter().map(said).collect()
 }
 
 /// The error of a tariff in the words of the settings, with its sums as money.
@@ -227,7 +304,8 @@ fn money(minor: u64, currency: Currency) -> Money {
 
 /// Reads the value of `--tariff`, such as `base=2.50,km=1.20,min=0.30,minimum=5.00`, into the
 /// section `driver.tariff` of the overrides. `km`, `min`, `wait` are short for `per_km`,
-/// `per_min`, `wait_per_min`, and `example` for `example=true`. A price with a currency sets that of the tariff.
+/// `per_min`, `wait_per_min`, and `example` and `sure` for `example=true` and `sure=true`. A price with a currency sets
+/// that of the tariff.
 ///
 /// # Errors
 /// When a part is not NAME=VALUE or a name is unknown.
@@ -235,7 +313,7 @@ pub fn tariff_overrides(text: &str) -> Result<Dict, ValueError> {
     let mut tariff: Vec<(String, String)> = Vec::new();
     for part in text.split(',').map(str::trim).filter(|part| !part.is_empty()) {
         let bad = || {
-            let allowed = "example, or NAME=VALUE of base, km, min, minimum, currency, wait, wait_free_ms, cancel_fee, \
+            let allowed = "example, sure, or NAME=VALUE of base, km, min, minimum, currency, wait, wait_free_ms, cancel_fee, \
                            cancel_free_ms, no_show_fee, surge, such as base=2.50,km=1.20";
             ValueError::new("driver.tariff", part, allowed)
         };
@@ -248,8 +326,8 @@ pub fn tariff_overrides(text: &str) -> Result<Dict, ValueError> {
             before.push_str(part);
             continue;
         }
-        let example = part.eq_ignore_ascii_case("example").then_some((part, "true"));
-        let (name, value) = part.split_once('=').or(example).ok_or_else(bad)?;
+        let is_switch = ["example", "sure"].iter().any(|switch| part.eq_ignore_ascii_case(switch));
+        let (name, value) = part.split_once('=').or(is_switch.then_some((part, "true"))).ok_or_else(bad)?;
         let name = match name.trim().to_ascii_lowercase().as_str() {
             "km" => "per_km".to_owned(),
             "min" => "per_min".to_owned(),

@@ -203,6 +203,13 @@ const PLAIN: &[Key] = &[
         "Take the defaults below, which are only examples, for the prices that you do not set. Otherwise a driver \
          outside a co-op offers nothing until currency, base, per_km, per_min and minimum are set.",
     ),
+    optional(
+        "driver.tariff.sure",
+        Some("--tariff"),
+        "Confirms prices that are otherwise refused: ones far from the usual ones, four of 0, or ones in an unknown \
+         currency. Default: false.",
+        "true",
+    ),
     key("driver.tariff.currency", Some("--tariff"), "ISO 4217, three upper-case letters."),
     key(
         "driver.tariff.base",

@@ -95,7 +95,8 @@ impl<Side> Builder<Side> {
     ///
     /// `start` refuses an unknown key, a bad value, a key that the [`Network`] decides, and the sections `api`,
     /// `app` and `log`. On [`Network::join`], it also refuses a driver without prices: set `currency`, `base`, `per_km`,
-    /// `per_min` and `minimum` of `driver.tariff`, or else `driver.tariff.example`.
+    /// `per_min` and `minimum` of `driver.tariff`, or else `driver.tariff.example`. Prices far from the usual ones,
+    /// four of 0, and an unknown currency need `set("driver.tariff.sure", true)`.
     pub fn set(mut self, key: &str, value: impl ToString) -> Self {
         self.0.keys.insert(key.to_owned(), value.to_string());
         self
@@ -230,7 +231,7 @@ impl Options {
         let is_set = |key: &str| self.keys.contains_key(key);
         let Some(documents) = documents else {
             let (mut setup, tariff) = (AccountSetup::default(), &config.settings.driver.tariff);
-            tariff.tariff_keeping(&[]).map_err(Error::invalid)?;
+            tariff.new_tariff(&[]).map_err(Error::invalid)?;
             setup.lacks_prices = self.role == Role::Driver && !missing_prices(tariff, is_set).is_empty();
             setup.map = map;
             return Ok(setup);

@@ -84,6 +84,17 @@ fn a_party_of_six_without_a_class_gets_the_van() {
 }
 
 #[test]
+fn a_car_with_unusual_prices_starts_only_once_they_are_confirmed() {
+    alone_in_a_city(async |city| {
+        let car = || Driver::at(place(0.0)).set("driver.tariff.per_km", "0.02");
+        let refusal = car().start(&city.network()).await.unwrap_err().to_string();
+        assert!(refusal.contains("per_km is 0.02 USD") && refusal.contains("sure=true"), "{refusal}");
+        car().set("driver.tariff.sure", true).start(&city.network()).await?;
+        Ok(())
+    });
+}
+
+#[test]
 fn a_ride_without_a_destination_is_billed_by_the_way_that_the_car_took() {
     alone_in_a_city(async |city| {
         let prices = [("base", "0.00"), ("per_km", "1.00"), ("per_min", "0.00"), ("minimum", "1.00")];

@@ -9,7 +9,8 @@ use super::{AcceptArg, class};
 /// `hailmesh offer`.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct OfferArgs {
-    /// The new prices; name only what changes: km=1.30 or base=3.00,min=0.35.
+    /// The new prices; name only what changes: km=1.30 or base=3.00,min=0.35. Add `sure` to confirm prices that
+    /// are refused as unusual.
     #[arg(long, value_name = "TARIFF", env = "HAILMESH_OFFER_TARIFF")]
     pub tariff: Option<String>,
     /// Accept requests automatically, or ask you each time. This also ends a break.

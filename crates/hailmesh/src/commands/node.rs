@@ -18,7 +18,7 @@ use futures::future::OptionFuture;
 use hailmesh_account::{Account, Fleet, MapFiles, folder};
 use hailmesh_api::{ApiConfig, PublicAddress, ServeError, Server, Token, periods_json, profile_json};
 use hailmesh_market::{Action, Role, SideState};
-use hailmesh_node::config::{Loaded, Settings};
+use hailmesh_node::config::{FEES, Loaded, REQUIRED_PRICES, Settings};
 use hailmesh_node::home::{
     Existing, Home, HomeLock, SMALL_FILE_LIMIT, check_private, read_within, write_private,
 };
@@ -191,6 +191,16 @@ impl<'a> NodeLaunch<'a> {
         let identity = self.identity(&home)?;
         let coop = joined.map(|joined| joined::client(joined, &identity, &home));
         let site = site::open(web, home.dir(), &identity).await?;
+        if site.is_some() && self.role == RoleArg::Relay {
+            // Drivers' phones start with these prices.
+            let is_unsaid = |name: &&str| !self.loaded.is_said(&format!("driver.tariff.{name}"));
+            let kept = Vec::from_iter(REQUIRED_PRICES.into_iter().filter(is_unsaid).chain(FEES));
+            self.settings
+                .driver
+                .tariff
+                .new_tariff(&kept)
+                .map_err(|why| Failure::new(Exit::BadConfig, why))?;
+        }
         self.settings.network.external.extend(site.iter().map(|site| site.socket().to_string()));
         let role = match self.role {
             RoleArg::Driver => Some(Role::Driver),

@@ -6,11 +6,12 @@ use hailmesh_api::schemas::{
 };
 use hailmesh_node::config;
 use hailmesh_types::{Currency, MoneyError};
+use reqwest::Method;
 use serde_json::{Map, Value, json};
 
 use crate::cli::driver::Goal;
 use crate::cli::offer::OfferArgs;
-use crate::client::{self, Client, Pick};
+use crate::client::{self, Client, CodedFailure, Pick};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
@@ -42,23 +43,23 @@ pub(super) async fn run(homes: &Homes, args: &OfferArgs, out: Output) -> Result<
     } else if hide_start.is_some() {
         out.remark("your offers show only a cell of 0.7 km² where your shift begins");
     }
+    let (tariff, is_sure) = match &args.tariff {
+        Some(text) => tariff(&node, text).await.map(|(tariff, is_sure)| (Some(tariff), is_sure))?,
+        None => (None, false),
+    };
     let change = ProfileJson {
         class: args.class.map(|class| class.to_string()),
         seats: args.seats,
-        tariff: match &args.tariff {
-            Some(text) => Some(tariff(&node, text).await?),
-            None => None,
-        },
+        tariff,
         accept: args.accept.map(|accept| accept.name().to_owned()),
         ..ProfileJson::default()
     };
     let wants_rides = args.accept.is_some() || matches!(heading.heading, Some(Goal::At(_)));
     if wants_rides || change != ProfileJson::default() {
-        let path = format!("/v1/offer?online={wants_rides}");
-        let (_, warnings): (ProfileJson, _) = node.put_with_warnings(&path, &change).await?;
-        warnings.iter().for_each(|warning| out.remark(format!("warning: {warning}")));
+        change_offer(&node, &change, wants_rides, is_sure).await?;
     }
     let offer: OwnOfferJson = node.get("/v1/offer").await?;
+    offer.capped_fees.iter().for_each(|capped| out.remark(format!("warning: {capped}")));
     let offered = offer.profile.unwrap_or_default();
     if offered.tariff.is_none() {
         out.remark(format!("you have chosen no prices, so you offer no rides; {CHOOSE_PRICES}"));
@@ -87,6 +88,30 @@ pub(super) async fn run(homes: &Homes, args: &OfferArgs, out: Output) -> Result<
         }
     }
     Ok(Exit::Ok)
+}
+
+async fn change_offer(
+    node: &Client,
+    change: &ProfileJson,
+    online: bool,
+    is_sure: bool,
+) -> Result<(), Failure> {
+    let put = async |is_sure: bool| {
+        let path = format!("/v1/offer?online={online}{}", if is_sure { "&sure=true" } else { "" });
+        node.coded_answer::<ProfileJson>(node.request(Method::PUT, &path).json(change)).await
+    };
+    let answer = match put(is_sure).await {
+        // The node cannot see that these prices had decimals. Low whole numbers were refused when they were read.
+        Err(refused) if refused.code == "low_prices" => put(true).await,
+        answer => answer,
+    };
+    answer.map(drop).map_err(|CodedFailure { failure, code }| {
+        if config::PriceDoubt::CODES.iter().any(|(doubt, _)| *doubt == code) {
+            failure.hint("nothing has changed: correct the prices, or add ,sure to --tariff")
+        } else {
+            failure
+        }
+    })
 }
 
 pub(super) async fn periods(node: &Client) -> Result<TariffPeriodsJson, Failure> {
@@ -136,10 +161,11 @@ fn period_in_words(period: &TariffPeriodJson) -> String {
     format!("{} ({days}{from} to {to}{now}): {}", output::theirs(name), prices_of(period))
 }
 
-/// The fields that `--tariff` names. Prices without a currency are in that of the node.
-async fn tariff(node: &Client, text: &str) -> Result<TariffChangeJson, Failure> {
+/// The fields that `--tariff` names, and whether it confirms them. Prices without a currency are in that of the node.
+async fn tariff(node: &Client, text: &str) -> Result<(TariffChangeJson, bool), Failure> {
     let bad = |error: &dyn std::fmt::Display| Failure::usage(format!("--tariff: {error}"));
     let mut named = config::tariff_overrides(text).map_err(|error| bad(&error))?;
+    let is_sure = named.remove("sure").is_some_and(|sure| sure.as_str() == Some("true"));
     let mut currency = named.get("currency").and_then(|value| value.as_str()).map(str::to_owned);
     if currency.is_none()
         && let Ok(offer) = node.get::<OwnOfferJson>("/v1/offer").await
@@ -173,5 +199,5 @@ async fn tariff(node: &Client, text: &str) -> Result<TariffChangeJson, Failure> 
         };
         fields.insert(name, value);
     }
-    serde_json::from_value(Value::Object(fields)).map_err(|error| bad(&error))
+    Ok((serde_json::from_value(Value::Object(fields)).map_err(|error| bad(&error))?, is_sure))
 }

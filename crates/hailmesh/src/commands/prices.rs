@@ -7,7 +7,7 @@ use hailmesh_account::{
     missing_prices, now, own_periods,
 };
 use hailmesh_api::schemas::{CheckJson, StateJson};
-use hailmesh_node::config::{FEES, Loaded};
+use hailmesh_node::config::{FEES, Loaded, REQUIRED_PRICES};
 use hailmesh_node::home::{MAP_FILE, OFFER_FILE};
 use hailmesh_node::market::coop::ClassPrices;
 use hailmesh_office::{DRAFT_FILE, Office};
@@ -105,16 +105,17 @@ pub(super) async fn misfit_of_office(office: &Office, homes: &Homes) -> Result<O
     Ok(misfit.map(|why| format!("{why}; set time_zone in {DRAFT_FILE} to the town's zone")))
 }
 
-/// Checks the periods and the fees of a driver's settings. Returns the warnings of all its prices; none
+/// Checks the periods and the prices of a driver's settings. Returns the warnings of all its prices; none
 /// if it has neither.
 pub(super) async fn check_prices(
     loaded: &Loaded,
     homes: &Homes,
     home: &Path,
 ) -> Result<Option<Vec<String>>, Failure> {
-    let has_fee = FEES.iter().any(|fee| loaded.is_said(&format!("driver.tariff.{fee}")));
+    let has_price =
+        REQUIRED_PRICES.iter().chain(&FEES).any(|name| loaded.is_said(&format!("driver.tariff.{name}")));
     let driver = &loaded.settings.driver;
-    if driver.periods.is_none() && driver.time_zone.is_none() && !has_fee {
+    if driver.periods.is_none() && driver.time_zone.is_none() && !has_price {
         return Ok(None);
     }
     let prices = DriverPrices::read(loaded, homes, home).await?;
@@ -143,7 +144,7 @@ impl DriverPrices {
         }
         let saved = SavedOffer::open(&home.join(OFFER_FILE), &mut settings.driver, |key| loaded.source(key));
         let saved = saved.map_err(bad)?;
-        saved.check_fees(&settings.driver).map_err(bad)?;
+        saved.check_prices(&settings.driver).map_err(bad)?;
         let is_chosen = joined.is_some()
             || saved.has_prices()
             || missing_prices(&settings.driver.tariff, is_said).is_empty();

@@ -2,7 +2,6 @@
 
 use axum::Json;
 use axum::extract::Extension;
-use axum::http::HeaderMap;
 use futures::future::join_all;
 use hailmesh_account::{Account, Car, Error, Fleet};
 use hailmesh_node::market::SideState;
@@ -36,7 +35,8 @@ pub(super) async fn show(
 /// its rides, and one that has failed is started again.
 #[utoipa::path(put, path = "/v1/cars/{car}", tag = "cars", request_body = ProfileJson,
     params(("car" = String, Path, description = "Your name for the car"),
-        ("online" = Option<bool>, Query, description = "`true` begins the car's shift. With `false`, a new car is offline")),
+        ("online" = Option<bool>, Query, description = "`true` begins the car's shift. With `false`, a new car is offline"),
+        ("sure" = Option<bool>, Query, description = "`true` confirms prices that are refused as a likely slip")),
     responses((status = 200, body = CarJson),
         (status = 409, description = "The car has no prices, or no valid credential to go online", body = Problem)))]
 pub(super) async fn put(
@@ -44,9 +44,9 @@ pub(super) async fn put(
     PathParams(name): PathParams<String>,
     Params(query): Params<OfferQuery>,
     body: Body<ProfileJson>,
-) -> Result<(HeaderMap, Json<CarJson>), Problem> {
+) -> Result<Json<CarJson>, Problem> {
     let change = move |account: Account, is_new: bool| async move {
-        let warnings = change_offer(&account, body, query.online == Some(true)).await?;
+        change_offer(&account, body, query.online == Some(true), query.sure == Some(true)).await?;
         match (account.chosen_offer().filter(|_| is_new), query.online) {
             (Some(_), Some(false)) => account.end_shift().await?,
             (Some(offer), None) => match account.change_offer(offer, true).await {
@@ -56,10 +56,10 @@ pub(super) async fn put(
             },
             _ => {}
         }
-        Ok::<_, Problem>(warnings)
+        Ok::<_, Problem>(())
     };
-    let warnings = fleet.put_car(&name, change).await?;
-    Ok((warnings, Json(car_json(&*fleet.car(&name)?).await)))
+    fleet.put_car(&name, change).await?;
+    Ok(Json(car_json(&*fleet.car(&name)?).await))
 }
 
 /// Retires a car that has no open ride. Its rides stay in the statement.

@@ -127,7 +127,7 @@ fn fares(global: &Global, homes: &Homes, args: &InitArgs, out: Output) -> Result
             "add --tariff base=2.50,km=1.20,min=0.30,minimum=5.00 with your own prices, or --tariff example",
         ));
     }
-    let tariff = written.tariff_keeping(&[]).map_err(Failure::usage)?;
+    let tariff = written.new_tariff(&[]).map_err(Failure::usage)?;
     let (Tariff { base, per_km, per_min, minimum, .. }, (low_percent, high_percent)) =
         (tariff, DEFAULT_FARE_BAND_PERCENT);
     let fares = Fares { class: args.class, base, per_km, per_min, minimum, low_percent, high_percent };

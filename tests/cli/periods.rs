@@ -32,10 +32,10 @@ fn a_mistake_is_refused_with_its_line_and_cause() {
 }
 
 #[test]
-fn the_week_shows_the_first_period_that_matches_and_warns_of_an_unused_one() {
+fn the_week_shows_the_first_period_that_matches_and_warns_of_a_past_one() {
     let place = with_periods(
         "name = 'Friday night'\ndays = ['Fri']\nfrom = 21:00:00\nto = '06:00'\ntariff = { base = 3.90 }\n\
-         [[driver.periods]]\nname = 'late'\ndays = 'sat'\nfrom = '01:00'\nto = '05:00'\ntariff.base = '9.00'",
+         [[driver.periods]]\nname = 'late'\ndates = '2020-01-04'\nfrom = '01:00'\nto = '05:00'\ntariff.base = '9.00'",
     );
     let (json, said) = texts(&place.run(&["--config", "driver.toml", "prices", "--json"]));
     assert!(said.contains("warning: the period \"late\" never applies"), "{said}");
@@ -49,6 +49,20 @@ fn the_week_shows_the_first_period_that_matches_and_warns_of_an_unused_one() {
     let mut rows: Vec<String> = dearer.map(shown).collect();
     rows.sort();
     assert_eq!(rows, ["Fri 21:00 24:00 390 120", "Sat 00:00 06:00 390 120"]);
+}
+
+#[test]
+fn a_period_that_an_earlier_one_covers_is_refused() {
+    let night = "name = 'night'\nfrom = '21:00'\nto = '06:00'\ntariff.base = '3.90'";
+    let late = "name = 'late'\nfrom = '23:00'\nto = '04:00'\ntariff.base = '9.00'";
+    let place = with_periods(&format!("{night}\n[[driver.periods]]\n{late}"));
+    for command in [&["config", "check", "--role", "driver"][..], &["prices"], &["driver", "--no-mdns"]] {
+        let said = place.refused(7, &[&["--config", "driver.toml"], command].concat());
+        let remedy = "line 10: the period \"late\" never applies, because the earlier period \"night\" covers it: swap";
+        assert!(said.contains(remedy), "{said}");
+    }
+    let swapped = with_periods(&format!("{late}\n[[driver.periods]]\n{night}"));
+    assert!(texts(&swapped.run(&["--config", "driver.toml", "prices"])).0.contains("9.00"));
 }
 
 #[test]

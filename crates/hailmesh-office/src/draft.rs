@@ -307,6 +307,7 @@ impl FaresToml {
         prices.state_waiting(wait_per_min);
         let written = WrittenPeriods { text: text.to_owned(), list: self.periods.clone() };
         let periods = written.read(currency)?;
+        written.check_order(&periods, crate::now())?;
         for (index, period) in periods.iter().enumerate() {
             check_dearness(&prices, period).map_err(|why| written.mistake(index, &why))?;
         }

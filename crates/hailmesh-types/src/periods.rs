@@ -146,9 +146,34 @@ impl Periods {
         })
     }
 
-    /// A sentence for each period that never applies.
+    /// The index of the first period that never applies from `now` on because earlier ones cover it, and a sentence
+    /// with the remedy.
+    #[must_use]
+    pub fn first_covered(&self, now: Timestamp) -> Option<(usize, String)> {
+        let times = self.telling_times(now);
+        self.list.iter().enumerate().find_map(|(index, own)| {
+            let mut firsts =
+                times.iter().filter(|at| own.covers(**at)).filter_map(|at| self.at_wall_time(*at));
+            let earlier = firsts.clone().next()?.name();
+            let remedy = format!(
+                "the period {:?} never applies, because the earlier period {earlier:?} covers it: swap them",
+                own.name()
+            );
+            (!firsts.any(|first| std::ptr::eq(first, own))).then_some((index, remedy))
+        })
+    }
+
+    /// A sentence for each period whose dates are past.
     #[must_use]
     pub fn warnings(&self, now: Timestamp) -> Vec<String> {
+        let times = self.telling_times(now);
+        let past = self.list.iter().filter(|period| !times.iter().any(|at| period.covers(*at)));
+        past.map(|period| format!("the period {:?} never applies: its dates are past", period.name()))
+            .collect()
+    }
+
+    /// Times on the town's clocks from today on. Any periods that will ever overlap do so at one of them.
+    fn telling_times(&self, now: Timestamp) -> Vec<DateTime> {
         let today = self.wall_time(now).date();
         let single_days =
             self.list.iter().flat_map(Period::single_dates).flat_map(|day| day.series(1.day()).take(2));
@@ -160,18 +185,6 @@ impl Periods {
         let times = days.iter().flat_map(|day| {
             minutes.iter().map(move |minute| day.at(0, 0, 0, 0).saturating_add(i64::from(*minute).minutes()))
         });
-        let applies = |own: &Period| {
-            times.clone().any(|at| {
-                own.covers(at) && self.at_wall_time(at).is_some_and(|first| std::ptr::eq(first, own))
-            })
-        };
-        let unused = self.list.iter().filter(|period| !applies(period));
-        let warning = |period: &Period| {
-            format!(
-                "the period {:?} never applies: its dates are past, or earlier periods cover it",
-                period.name()
-            )
-        };
-        unused.map(warning).collect()
+        times.collect()
     }
 }

@@ -63,6 +63,7 @@ pub async fn own_periods(
     let usual = driver.tariff.tariff().map_err(|error| error.to_string())?;
     let refuse = |why| format!("driver.periods ({origin}): {why}");
     let list = written.read(usual.currency).map_err(refuse)?;
+    written.check_order(&list, crate::now()).map_err(refuse)?;
     if !driver.tariff.sure {
         written.check_prices(&list, &usual).map_err(refuse)?;
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use hailmesh_types::{Currency, PERIODS_MAX, Period, PeriodError, Periods, Tariff};
+use hailmesh_types::{Currency, PERIODS_MAX, Period, PeriodError, Periods, Tariff, Timestamp};
 use serde::Deserialize;
 use toml::{Spanned, Value};
 
@@ -86,6 +86,19 @@ impl WrittenPeriods {
             return Err(self.mistake(PERIODS_MAX, &format!("expected at most {PERIODS_MAX} periods")));
         }
         self.list.iter().map(|written| self.read_one(written, &price)).collect()
+    }
+
+    /// Checks that none of the periods that were read from this text is hidden by earlier ones from `now` on.
+    ///
+    /// # Errors
+    /// The first that is, with its line.
+    pub fn check_order(&self, periods: &[Period], now: Timestamp) -> Result<(), String> {
+        // The first period has none before it.
+        if periods.len() < 2 {
+            return Ok(());
+        }
+        let covered = Periods { list: periods.to_vec(), utc_offsets: Vec::new() }.first_covered(now);
+        covered.map_or(Ok(()), |(index, why)| Err(self.mistake(index, &why)))
     }
 
     /// Checks the prices of the periods that were read from this text, as those of a new tariff are checked.

@@ -212,7 +212,11 @@ pub(super) fn periods(name: &str, currency: Currency) -> Result<Vec<Period>, Fai
             .filter(|_| sum.currency == currency)
             .ok_or(format!("expected a price in {currency}"))
     };
-    WrittenPeriods::of_scenario(&text).and_then(|written| written.read_with(price)).map_err(refuse)
+    let written = WrittenPeriods::of_scenario(&text).map_err(refuse)?;
+    let periods = written.read_with(price).map_err(refuse)?;
+    // The trips of a scenario may be of any year.
+    written.check_order(&periods, hailmesh_types::Timestamp::MIN).map_err(refuse)?;
+    Ok(periods)
 }
 
 fn described(path: &Path, shown: &str, wanted: &Wanted<'_>) -> Result<Reading, Failure> {

@@ -34,7 +34,7 @@ pub use self::feed::{FeedEntry, FeedPage};
 pub use self::order::OrderOptions;
 use self::order::{Order, digests};
 use self::pace::SearchPace;
-use self::saved_trip::SavedTrip;
+use self::saved_trip::{SavedTrip, Terms};
 pub use self::status::{OrderReason, OrderState, OrderStatus};
 use self::store::{OrderStore, decode};
 use crate::error::Error;
@@ -42,8 +42,9 @@ use crate::storage::Storage;
 
 /// For how long an order looks for cars, unless its caller says otherwise.
 pub const DEADLINE_DEFAULT: Duration = Duration::from_secs(1_800);
-/// The fields in which a repeated order may differ, since they decide neither the car nor the fare.
-const FIELDS_BESIDE_TERMS: [&str; 2] = ["deadline_ms", "note"];
+/// The fields in which a repeated order may differ, since they decide no fare. The two times count from the call, so a
+/// careful client lowers them at each retry.
+const FIELDS_BESIDE_TERMS: [&str; 3] = ["deadline_ms", "note", "pickup_within_ms"];
 const DEADLINE_MIN: Duration = Duration::from_secs(1);
 const DEADLINE_MAX: Duration = Duration::from_secs(7_200);
 /// Maximum number of open orders.
@@ -123,11 +124,11 @@ impl Orders {
                 trip.patience.as_millis()
             )));
         }
+        let saved = SavedTrip::of(&trip);
         trip.patience = trip.patience.min(trip.pickup_within.unwrap_or(DEADLINE_MAX));
         trip.is_parallel = !options.is_personal;
         self.change(|orders, mut store| async move {
             store.check()?;
-            let saved = SavedTrip::of(&trip);
             let digests = Some(digests(&key, &saved.identity()));
             if let Some(mut known) = store.find(&key).await? {
                 if std::mem::take(&mut known.is_tombstone) {
@@ -139,14 +140,11 @@ impl Orders {
                     .status()
                     .filter(|_| known.digests == digests)
                     .ok_or_else(|| Error::other_trip(&key))?;
-                let repeated = saved.field_digests();
-                known.field_digests.retain(|name, first| repeated.get(name) != Some(first));
-                let harmless = known
-                    .field_digests
-                    .extract_if(.., |name, _| FIELDS_BESIDE_TERMS.contains(&name.as_str()));
-                let ignored_fields = harmless.map(|(name, _)| name).collect();
-                if !known.field_digests.is_empty() {
-                    let terms = Vec::from_iter(known.field_digests.into_keys()).join(", ");
+                let differences = known.terms.differences(&saved).into_iter();
+                let (ignored_fields, terms): (Vec<_>, Vec<_>) =
+                    differences.partition(|name| FIELDS_BESIDE_TERMS.contains(&name.as_str()));
+                if !terms.is_empty() {
+                    let terms = terms.join(", ");
                     return Err(Error::KeyReused {
                         key,
                         other: format!("an order with other terms ({terms})"),
@@ -160,7 +158,7 @@ impl Orders {
                 return Err(NodeError::from(Refusal::Busy { ride: own.ride }).into());
             }
             let first = Order::new(orders.node.new_ride_id().await?, digests, Some(&trip));
-            let order = Order { key: Some(key), field_digests: saved.field_digests(), options, ..first };
+            let order = Order { key: Some(key), terms: Terms::of(&saved), options, ..first };
             orders.begin(&mut store, &order, trip, true).await?;
             status_of(Some(&order))
         })

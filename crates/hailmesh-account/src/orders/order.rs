@@ -1,7 +1,5 @@
 //! One order, as the journal holds it.
 
-use std::collections::BTreeMap;
-
 use hailmesh_coop::booking::SEARCH_TIME;
 use hailmesh_node::market::{RideId, RideOrder, RideView};
 use hailmesh_node::orders::OrderKey;
@@ -10,7 +8,7 @@ use hailmesh_types::{Duration, Hash, PublicKey, Timestamp};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-use super::saved_trip::SavedTrip;
+use super::saved_trip::{SavedTrip, Terms};
 use super::status::{OrderReason, OrderState, OrderStatus};
 use super::stored;
 
@@ -61,9 +59,8 @@ pub(super) struct Order {
     /// The drivers who have cancelled. The order does not ask them again.
     #[serde(default, with = "stored", rename = "cancelling_drivers")]
     pub(super) lost_drivers: Vec<PublicKey>,
-    /// As [`SavedTrip::field_digests`], of the first call.
-    #[serde(default)]
-    pub(super) field_digests: BTreeMap<String, u16>,
+    #[serde(flatten)]
+    pub(super) terms: Terms,
     #[serde(default)]
     pub(super) options: OrderOptions,
     /// Whether the key was cancelled before any order came under it.
@@ -100,7 +97,7 @@ impl Order {
             setbacks: 0,
             former_rides: Vec::new(),
             lost_drivers: Vec::new(),
-            field_digests: BTreeMap::new(),
+            terms: Terms::default(),
             options: OrderOptions::default(),
             is_tombstone: false,
         }

@@ -5,11 +5,47 @@ use std::collections::BTreeMap;
 use hailmesh_node::market::{RideOrder, Waypoint};
 use hailmesh_types::{Amount, Class, Duration, Features, GeoPoint, Money, Private, Seats, Text};
 use serde::{Deserialize, Serialize};
-use serde_json::json;
+use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
 /// Latitude and longitude in 1e-7 degrees.
 type Place = (i32, i32);
+
+/// The fields that an order keeps only as a digest, because it outlasts the erasure of contact details.
+const PRIVATE_FIELDS: [&str; 2] = ["note", "phone"];
+
+/// The fields of an order's first call beside its identity, by their names in the API.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Terms {
+    #[serde(default, rename = "terms")]
+    values: BTreeMap<String, Value>,
+    /// Two bytes show most changes, and reveal no telephone number. A stored order may have them for every field.
+    #[serde(default, rename = "field_digests")]
+    digests: BTreeMap<String, u16>,
+}
+
+impl Terms {
+    pub(super) fn of(trip: &SavedTrip) -> Self {
+        let mut values = trip.fields();
+        let private = values.extract_if(.., |name, _| PRIVATE_FIELDS.contains(&name.as_str()));
+        let digests = private.map(|(name, value)| (name, short_digest(&value))).collect();
+        Self { values, digests }
+    }
+
+    /// The names of the fields in which a repeated call differs, in the order of the alphabet.
+    pub(super) fn differences(&self, repeated: &SavedTrip) -> Vec<String> {
+        let differs = |(name, value): &(String, Value)| {
+            self.values.get(name).is_some_and(|first| first != value)
+                || self.digests.get(name).is_some_and(|first| *first != short_digest(value))
+        };
+        repeated.fields().into_iter().filter(differs).map(|(name, _)| name).collect()
+    }
+}
+
+fn short_digest(value: &Value) -> u16 {
+    let digest = Sha256::digest(value.to_string());
+    u16::from_be_bytes([digest[0], digest[1]])
+}
 
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct SavedTrip {
@@ -70,8 +106,8 @@ impl SavedTrip {
         json!([self.from, self.to, self.via, self.seats, self.name]).to_string()
     }
 
-    /// A digest of each further field, by its name in the API. Two bytes show a change, and reveal no telephone number.
-    pub(super) fn field_digests(&self) -> BTreeMap<String, u16> {
+    /// Each further field, by its name in the API.
+    fn fields(&self) -> BTreeMap<String, Value> {
         let fields = [
             ("allow_next_ride", json!(self.allows_next_ride)),
             ("allow_taximeter", json!(self.allows_taximeter)),
@@ -87,8 +123,7 @@ impl SavedTrip {
             ("phone", json!(self.phone)),
             ("pickup_within_ms", json!(self.pickup_within_ms)),
         ];
-        let digests = fields.map(|(name, value)| (name, Sha256::digest(value.to_string())));
-        digests.map(|(name, digest)| (name.to_owned(), u16::from_be_bytes([digest[0], digest[1]]))).into()
+        fields.map(|(name, value)| (name.to_owned(), value)).into()
     }
 
     /// The trip with this name, telephone number and note, and without the labels of its stops.

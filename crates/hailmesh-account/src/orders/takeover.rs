@@ -13,7 +13,7 @@ use serde::de::DeserializeOwned;
 
 use super::feed::FeedEntry;
 use super::order::{Digests, Order};
-use super::saved_trip::SavedTrip;
+use super::saved_trip::{SavedTrip, Terms};
 use super::status::OrderReason;
 use super::stored;
 use crate::storage::{Document, Storage};
@@ -64,7 +64,7 @@ struct Version2Order {
 impl From<Version2Order> for Order {
     fn from(Version2Order { mut order, leaving, replaced_ride }: Version2Order) -> Self {
         order.former_rides.extend(replaced_ride.filter(|ride| *ride != order.ride));
-        order.field_digests = order.trip.as_ref().map(SavedTrip::field_digests).unwrap_or_default();
+        order.terms = order.trip.as_ref().map(Terms::of).unwrap_or_default();
         order.retry_at = order.retry_at.or(leaving.and(order.id.made()));
         order
     }

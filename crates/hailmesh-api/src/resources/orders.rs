@@ -23,7 +23,7 @@ use crate::schemas::{
 /// Until the passenger boards, the node replaces a car that cancels, or that does not come, also after a restart.
 /// It pays no fee for that. Up to 200 orders run concurrently, and `GET /v1/feed` reports each change. A retry with the
 /// same key returns the same order, even if that order has failed or been cancelled. A retry with other terms is refused.
-/// Only its deadline and note may differ. They are then not applied, and listed in `ignored_fields`.
+/// Only its deadline, `pickup_within_ms` and note may differ. They are then not applied, and listed in `ignored_fields`.
 #[utoipa::path(put, path = "/v1/orders/{order_key}", tag = "orders", params(("order_key" = String, Path, description = "Your name for the order")), request_body = OrderRequestJson,
     responses((status = 200, body = OrderJson), (status = 409, body = Problem, description = "The key belongs to another trip, passenger or terms, the user has another ride, or the node is no rider")))]
 pub(crate) async fn place(

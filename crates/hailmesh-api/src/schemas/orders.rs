@@ -49,7 +49,8 @@ pub struct OrderJson {
     /// Whether the order was placed as `personal`.
     #[serde(default)]
     pub personal: bool,
-    /// In the answer to a repeated `PUT`: `deadline_ms` and `note` if they differ from the first call, and so were not applied.
+    /// In the answer to a repeated `PUT`: `deadline_ms`, `note` and `pickup_within_ms` if they differ from the first
+    /// call, and so were not applied.
     #[serde(default)]
     pub ignored_fields: Vec<String>,
 }

@@ -22,6 +22,18 @@ pub(crate) async fn story(rider: &mut Party<'_>) {
         rider.call("POST", "/v1/orders/{order_key}/cancel", key, None, 200).await;
         assert_eq!(rider.call("GET", ORDER, key, None, 200).await.json()["order_state"], "cancelled");
     }
+    // The first two bytes of the SHA-256 of these two limits are the same.
+    let limited = |amount: u32, within_ms: u32| {
+        let from = json!({ "lat": 40.758, "lon": -73.985 });
+        let trip =
+            json!({ "from": from, "max_fare": amount, "currency": "GBP", "pickup_within_ms": within_ms });
+        Some(json!({ "trip": trip }))
+    };
+    rider.call("PUT", ORDER, "c", limited(4_800, 600_000), 200).await;
+    rider.call("PUT", ORDER, "c", limited(1_200, 600_000), 409).await;
+    let repeated = rider.call("PUT", ORDER, "c", limited(4_800, 590_000), 200).await.json();
+    assert_eq!(repeated["ignored_fields"], json!(["pickup_within_ms"]));
+    rider.call("POST", "/v1/orders/{order_key}/cancel", "c", None, 200).await;
     let feed = rider.call("GET", "/v1/feed", "", None, 200).await.json();
     assert!(
         feed["items"]

@@ -120,9 +120,22 @@ fn a_car_or_a_shift_that_is_not_read_is_refused() {
         ("shift_start,shift_end\n21,31,10pm,6am", "expected a time of day such as 06:00"),
         ("seats\n21,31,4\n21,31,4\n21,31,four", "a car cannot be used, so correct or delete its row"),
         ("from,until\n21,31,22:00,06:00", "\"from\" looks like a shift"),
+        ("No. of seats\n21,31,6", "\"No. of seats\" looks like seats"),
+        ("vehicle_id\n21,31,van\n21,31,saloon\n21.01,31,van", "line 4, column \"vehicle_id\": value \"van\""),
+        ("ID\n21,31,7\n21,31,7", "an id that no earlier row has"),
+        (
+            "car_id,shift_start,shift_end\n21,31,7,18:00,07:00\n21,31,7,06:00,18:00",
+            "shifts that do not overlap",
+        ),
     ] {
         firm.write("cars.csv", &format!("lat,lon,{cars}\n"));
         let said = firm.refusal("trips.csv --cars cars.csv");
         assert!(said.contains(expected), "{said}");
     }
+    firm.write(
+        "cars.csv",
+        "lat,lon,vehicle_id,shift_start,shift_end\n21,31,7,06:00,18:00\n21,31,7,18:00,06:00\n",
+    );
+    let two_shifts = firm.run("trips.csv --cars cars.csv --map town.osm --policy batched:5");
+    assert!(two_shifts.column("vehicle_id").contains(&"7"), "{}", two_shifts.rides);
 }

@@ -56,6 +56,12 @@ fn no_made_up_rider_waits_where_cars_may_not_stop() {
 }
 
 #[test]
+fn the_seats_of_a_car_may_be_named_its_capacity() {
+    let cars = load_with("vehicles", "seats", "Capacity").unwrap().vehicles;
+    assert_eq!(Vec::from_iter(cars.iter().map(|car| car.seats)), [4, 5, 6]);
+}
+
+#[test]
 fn files_become_a_scenario() {
     let scenario = load();
     assert_eq!(scenario.name, "ring");

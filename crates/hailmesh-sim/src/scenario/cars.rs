@@ -16,6 +16,18 @@ use crate::quoted::counted;
 pub(crate) const DEFAULT_SEATS: u8 = 4;
 /// Large cars are so many times as common as large parties, because they also take other trips.
 const LARGE_CAR_FACTOR: u64 = 3;
+/// How files name the column of a car's seats, and that of its id. The first name counts before the others.
+const SEATS_NAMES: &[&str] = &[
+    "seats",
+    "capacity",
+    "seat_capacity",
+    "seating_capacity",
+    "passenger_capacity",
+    "passengers",
+    "max_passengers",
+    "pax",
+];
+const ID_NAMES: &[&str] = &["vehicle_id", "vehicleid", "car_id", "carid", "taxi_id", "taxiid", "cab_id"];
 
 impl Scenario {
     /// Whether four seats suffice for less than this share of the trips.
@@ -30,8 +42,8 @@ impl Reading {
     /// and `shift_end`.
     ///
     /// # Errors
-    /// When a column is missing, most rows are wrong, a shift cannot be read, or there are shifts and the trips are in
-    /// UTC.
+    /// When a column is missing, most rows are wrong, a shift cannot be read, one car has two rows for the same time, or
+    /// there are shifts and the trips are in UTC.
     pub fn with_cars(mut self, tables: TableFile<'_>) -> Result<Self, ScenarioError> {
         let mut warnings = Vec::new();
         tables.read_each(&[], &mut warnings, |label, table| self.add_cars(label, table))?;
@@ -46,8 +58,9 @@ impl Reading {
     fn add_cars(&mut self, file: &str, table: Table<'_>) -> Result<(), TableError> {
         let columns = [("lat", &["lat", "latitude"][..]), ("lon", &["lon", "lng", "longitude"])];
         let optional = [
-            ("vehicle_id", &["vehicle_id"][..]),
-            ("seats", &["seats"]),
+            ("vehicle_id", ID_NAMES),
+            ("id", &["id"]),
+            ("seats", SEATS_NAMES),
             ("shift_start", &["shift_start"]),
             ("shift_end", &["shift_end"]),
         ];
@@ -60,14 +73,28 @@ impl Reading {
             );
             return Err(ScenarioError::Unreadable { file: file.to_owned(), reason }.into());
         }
+        let has_seats = sheet.columns().iter().any(|column| column.name == "seats");
+        if let Some(column) = sheet.survey(field::first_like_seats).filter(|_| !has_seats) {
+            let reason = format!(
+                "\"{column}\" looks like seats, and is not read: name the column seats, or delete it"
+            );
+            return Err(ScenarioError::Unreadable { file: file.to_owned(), reason }.into());
+        }
         let notable = sheet.survey(field::notable);
         let start_hour = self.start_hour();
         let mut cars = Vec::new();
         self.operations.shifts.resize(self.scenario.vehicles.len(), None);
         let mut places = Places::new(file, &self.scenario.roads);
         let mut filter = RowFilter::default();
+        let mut roster = Roster::default();
+        for (id, shift) in self.ids.vehicles.iter().zip(&self.operations.shifts) {
+            roster.add(id, *shift);
+        }
         while let Some(row) = sheet.next().transpose() {
-            let read = row.and_then(|row| Ok((read_car(&row, &mut places)?, read_shift(&row, start_hour))));
+            let read = row.and_then(|row| {
+                let shift = read_shift(&row, start_hour);
+                Ok((read_car(&row, &mut places)?, shift.and_then(|shift| roster.add_row(&row, shift))))
+            });
             cars.extend(filter.sift(read)?);
         }
         let left_out = filter.finish()?;
@@ -139,11 +166,45 @@ impl Reading {
     }
 }
 
+/// The shifts of each car that has an id. A car without a shift always works.
+#[derive(Default)]
+struct Roster(BTreeMap<String, Vec<Option<Shift>>>);
+
+impl Roster {
+    /// Notes a shift of a car. Returns whether the car was free for all of it.
+    fn add(&mut self, id: &str, shift: Option<Shift>) -> bool {
+        if id.is_empty() {
+            return true;
+        }
+        let starts_in =
+            |own: Shift, other: Shift| (own.start_ms - other.start_ms).rem_euclid(DAY_MS) < other.length_ms;
+        let is_apart = |known: &Option<Shift>| {
+            known.zip(shift).is_some_and(|(known, new)| !starts_in(known, new) && !starts_in(new, known))
+        };
+        let shifts = self.0.entry(id.to_owned()).or_default();
+        let is_free = shifts.iter().all(is_apart);
+        shifts.push(shift);
+        is_free
+    }
+
+    /// Notes the shift of a row, and refuses one that would make two cars of one.
+    fn add_row(&mut self, row: &Row<'_>, shift: Option<Shift>) -> Result<Option<Shift>, ScenarioError> {
+        let column = id_column(row);
+        let expected = "an id that no earlier row has: keep one row for each car, or give its rows shifts that do not overlap";
+        if self.add(row.text(column), shift) { Ok(shift) } else { Err(row.refuse(column, expected)) }
+    }
+}
+
+/// Beside a car's id, a plain `id` is that of the row.
+fn id_column(row: &Row<'_>) -> &'static str {
+    if row.has("vehicle_id") { "vehicle_id" } else { "id" }
+}
+
 fn read_car(row: &Row<'_>, places: &mut Places<'_>) -> Result<(VehicleStart, String), ScenarioError> {
     let point = row.point("lat", "lon")?;
     let seats = if row.has("seats") { row.people("seats")? } else { DEFAULT_SEATS };
     let [junction] = places.junctions(row, [point])?;
-    Ok((VehicleStart { point, junction, seats }, row.text("vehicle_id").to_owned()))
+    Ok((VehicleStart { point, junction, seats }, row.text(id_column(row)).to_owned()))
 }
 
 /// The shift of a car in a run that starts at this hour of the day; none if the car always works.

@@ -296,6 +296,16 @@ pub(super) fn first_like_shift(header: &[&str], sample: &[Vec<String>]) -> Optio
     fields(header, sample).into_iter().find(is_like_shift).map(|field| quoted(field.text))
 }
 
+/// The name of the first field that has numbers, and speaks of seats or passengers.
+pub(super) fn first_like_seats(header: &[&str], sample: &[Vec<String>]) -> Option<String> {
+    let is_like_seats = |field: &Field<'_>| {
+        let name = name(field.text);
+        field.mostly(|cell| cell.starts_with(|letter: char| letter.is_ascii_digit()))
+            && ["seat", "capacity", "passenger", "pax"].iter().any(|word| name.contains(word))
+    };
+    fields(header, sample).into_iter().find(is_like_seats).map(|field| quoted(field.text))
+}
+
 /// Names those of the [`notable`] fields that are not used.
 pub(super) fn unused_remark(
     file: &str,

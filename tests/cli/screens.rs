@@ -35,6 +35,7 @@ scenarios! {
     a_driver_is_guided_through_noise_gaps_and_wrong_turns: "guidance.py" "a_guided_drive";
     a_driver_heads_home_with_two_taps: "driver.py" "heading_home";
     a_driver_sees_its_periods: "driver.py" "prices_by_the_hour";
+    my_car_asks_about_doubtful_prices_and_sets_the_fees: "driver.py" "prices_and_fees";
     a_shift_outlasts_its_node: "driver.py" "shift_on_ios";
     a_slow_answer_does_not_take_the_screen_back: "driver.py" "slow_answers";
     a_driver_decides_on_one_request_at_a_time: "driver.py" "requests_on_android";

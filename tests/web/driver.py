@@ -113,6 +113,37 @@ def prices_by_the_hour(town):
     phone.look("driver-periods")
 
 
+def prices_and_fees(town):
+    """My car asks about doubtful prices, and sets the fees."""
+    _, phone = offline_driver(town, "android")
+
+    def tariff():
+        return phone.ask("GET", "/v1/offer")["profile"]["tariff"]
+
+    def save(typed):
+        for label, text in typed.items():
+            phone.find("textbox", f"^{label}$").fill(text)
+        phone.press("^Save$")
+
+    usual = tariff()
+    phone.press("^My car")
+    expect(phone.find("textbox", "Fee for cancelling")).to_have_value("3")
+    save({"Currency": "XXQ"})
+    phone.reads("XXQ is not a known currency")
+    phone.press("Correct them")
+    save({"Currency": "USD", "Each ride": "0", "Each km": "0", "Each minute": "0", "Least fare": "0"})
+    phone.reads("every ride would be free")
+    phone.look("driver-price-question")
+    assert tariff() == usual
+    save({"Each km": "0.02", "Least fare": "10", "Fee if the rider does not come": "4"})
+    phone.reads(r"far from the usual ones. Each km: \$0.02")
+    phone.press("Yes, save these prices")
+    phone.reads("You are offline")
+    phone.forgive("422")
+    saved = tariff()
+    assert [saved[name] for name in ("per_km", "no_show_fee", "cancel_fee")] == [2, 400, 600], saved
+
+
 def heading_home(town):
     """A driver saves its home, heads there, and goes offline on arrival."""
     _, phone = offline_driver(town, "android")
@@ -491,4 +522,4 @@ def claims_on_android(town):
 
 if __name__ == "__main__":
     shifts = [position_on_android, heading_home, prices_by_the_hour, shift_on_ios, shift_in_a_browser]
-    main([*shifts, ride_on_ios, slow_answers, requests_on_android, claims_on_android], __doc__)
+    main([*shifts, prices_and_fees, ride_on_ios, slow_answers, requests_on_android, claims_on_android], __doc__)

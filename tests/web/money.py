@@ -40,7 +40,7 @@ def set_prices(person, currency, price):
     open_page(person, "car")
     person.page.get_by_label(say(person, "Currency")).fill(currency)
     for label in ("Each ride", "Each km", "Each minute", "Least fare"):
-        person.page.get_by_label(say(person, label)).fill(price)
+        person.page.get_by_label(say(person, label), exact=True).fill(price)
     person.press(f"^{say(person, 'Save')}$")
 
 
@@ -113,12 +113,20 @@ def ride_in_rupiah(browser, driver, rider, folder):
     set_prices(d, "IDR", "2,5")
     expect(d.page.get_by_text(re.compile(r"jauh dari tarif umumnya. Tarif dasar: Rp\s2,50"))).to_be_visible()
     d.look("unusual-price")
+    assert offered(driver)["base"] == 800_000
+    d.forgive("422")
     d.context.close()
     r.context.close()
 
 
 def saves_price(person, driver, code, price, minor):
     set_prices(person, code, price)
+    # One price for every currency is unusual in some.
+    confirm = person.find("button", say(person, "Yes, save these prices"))
+    expect(confirm.or_(person.find("heading", f"^{say(person, 'Today')}"))).to_be_visible()
+    if confirm.is_visible():
+        confirm.click()
+        person.forgive("422")
     open_page(person, "settings")
     shown = person.find("button", say(person, "My car")).inner_text().split("+")[0]
     person.press(say(person, "Back"))

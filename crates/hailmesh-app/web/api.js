@@ -74,12 +74,6 @@ export async function call(method, path, body, headers) {
   return response.status === 204 ? null : response.json();
 }
 
-/** As `call`; the answer comes with the warnings of the node. */
-export async function callWithWarning(method, path, body) {
-  const response = await send(method, path, { body });
-  return [await response.json(), JSON.parse(response.headers.get("hailmesh-warning-messages") ?? "[]")];
-}
-
 /** A file that the node makes. */
 export const file = async path =>
   (await send("GET", path, { headers: { accept: "application/octet-stream" } })).blob();

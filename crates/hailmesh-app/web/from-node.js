@@ -13,7 +13,7 @@ import { editable, money } from "./money.js";
 const MAX_EXACT_SECONDS = 600;
 
 /** @param {string} field of a tariff */
-const priceName = field =>
+export const priceName = field =>
   ({
     base: t("Each ride"),
     per_km: t("Each km"),

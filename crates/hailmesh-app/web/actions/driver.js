@@ -1,6 +1,5 @@
 // What a driver offers, bills and is paid to.
 import { act, pause } from "../actions.js";
-import { callWithWarning } from "../api.js";
 import { askNode, isRefusal } from "../client.js";
 import { isBillDeclined } from "../ride-states.js";
 import { remember } from "../settings.js";
@@ -17,11 +16,11 @@ const BILL_POLL_INTERVAL_MS = 1_000;
 /**
  * A driver who is offline stays so.
  * @param {ProfileJson} change
+ * @param {true} [sure] confirms prices that the node doubts
  */
-export async function changeOffer(change) {
-  const [profile, warnings] = await callWithWarning("PUT", "/v1/offer?online=false", change);
-  assign({ profile });
-  if (change.tariff) assign({ notices: warnings });
+export async function changeOffer(change, sure) {
+  assign({ profile: await askNode("PUT /v1/offer", { query: { online: false, sure }, body: change }) });
+  if (change.tariff) assign({ notices: (await askNode("GET /v1/offer")).capped_fees ?? [] });
   assign({ market: await askNode("GET /v1/state") });
   await rereadCoop();
 }

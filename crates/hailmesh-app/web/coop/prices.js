@@ -50,7 +50,7 @@ export function pricesScreen() {
     max: LIMITS.ProfileJson.seats,
     required: true,
   };
-  const reset = () => thenLeave(() => changeOffer({ tariff: { ...band?.usual, currency } }));
+  const reset = () => thenLeave(() => changeOffer({ tariff: { ...band?.usual, currency } }, true));
   return {
     bar: toStart(),
     page: [
@@ -116,6 +116,7 @@ function save(event, band, currency) {
       }
       tariff[name] = price;
     }
-    await changeOffer({ seats, tariff });
+    // The co-op has chosen the band, so a price within it is no slip.
+    await changeOffer({ seats, tariff }, true);
   });
 }

@@ -263,12 +263,13 @@ impl Backend for Sqlite {
             bytes = self.size()?;
         }
         let bytes = bytes.ok_or_else(|| Error::Missing { what: self.what.clone() })?;
-        self.opened.get_or_init(|| FileId::at(&self.path));
         let has_log = self.has_log();
         if first {
             self.refuse_newer_log().await?;
         }
         let mut file = self.connect_to(&self.path).await?;
+        // On overlayfs, opening a file of the lower layer replaces it with a copy.
+        self.opened.get_or_init(|| FileId::at(&self.path));
         let usable = async {
             let format = self.examine(&mut file, bytes, has_log).await?;
             if format != Format::Empty {

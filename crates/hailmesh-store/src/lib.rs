@@ -69,7 +69,9 @@ pub use error::Error;
 pub use journal::Reply;
 pub use key_value::{Change, KeyValue};
 #[cfg(not(target_family = "wasm"))]
-pub use native::{Archive, Condition, FileId, Inspection, Tls, free_bytes, room_beside};
+pub use native::{
+    Archive, Condition, FileId, Inspection, Tls, free_bytes, give_to_owner_of_folder, room_beside,
+};
 pub use rows::{BANS_KEPT, ERASED_KEYS_KEPT, EVIDENCE_KEPT, PEER_ADDRESS_BYTES_MAX, PEERS_KEPT};
 pub use store::{Options, Store};
 pub use url::StoreUrl;

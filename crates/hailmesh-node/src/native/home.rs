@@ -9,6 +9,7 @@ use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
 use etcetera::BaseStrategy;
+use hailmesh_store::give_to_owner_of_folder;
 use hailmesh_types::FileLimit;
 
 pub use crate::home_types::{HomeError, STORE_FILE};
@@ -231,11 +232,11 @@ impl Home {
     /// [`HomeError::AlreadyRunning`] when another process uses it.
     pub fn lock(&self) -> Result<HomeLock, HomeError> {
         let path = self.lock_file();
-        let mut file = private_options()
-            .create(true)
-            .truncate(false)
-            .open(&path)
-            .map_err(HomeError::io("open", &path))?;
+        let opened = match create_new(&path) {
+            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => private_options().open(&path),
+            created => created,
+        };
+        let mut file = opened.map_err(HomeError::io("open", &path))?;
         match file.try_lock() {
             Ok(()) => {}
             Err(TryLockError::WouldBlock) => {
@@ -395,9 +396,13 @@ pub(super) fn write_private_with(
 }
 
 fn write_new(path: &Path, fill: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<File> {
-    let mut file = private_options().create_new(true).open(path)?;
+    let mut file = create_new(path)?;
     fill(&mut file)?;
     file.sync_all().map(|()| file)
+}
+
+fn create_new(path: &Path) -> io::Result<File> {
+    private_options().create_new(true).open(path).inspect(|file| give_to_owner_of_folder(file, path))
 }
 
 fn put_in_place(temporary: &Path, path: &Path, existing: Existing) -> io::Result<()> {

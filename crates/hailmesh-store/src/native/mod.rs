@@ -5,6 +5,7 @@ mod file_id;
 mod inspection;
 mod journal;
 mod migrations;
+mod owner;
 #[cfg(feature = "postgres")]
 mod postgres;
 mod sql;
@@ -23,6 +24,7 @@ use sql::Database;
 pub use archive::Archive;
 pub use file_id::FileId;
 pub use inspection::{Condition, Inspection};
+pub use owner::give_to_owner_of_folder;
 pub use sqlite::{free_bytes, room_beside};
 pub use tls::Tls;
 

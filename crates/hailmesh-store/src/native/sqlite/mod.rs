@@ -21,7 +21,7 @@ use crate::native::migrations::{self, Migrations};
 use crate::native::sql::{
     Backend, Cell, Connection, Execute, Format, OwnedValue, Row, Script, Value, check_identity, first_release,
 };
-use crate::{Error, FileId, Reply, StoreUrl};
+use crate::{Error, FileId, Reply, StoreUrl, give_to_owner_of_folder};
 
 /// "HAIL", as migration 0001 writes it into the header of the file.
 const APPLICATION_ID: i64 = 1_212_238_156;
@@ -521,7 +521,7 @@ fn make_file(path: &Path) -> io::Result<()> {
     options.write(true).create_new(true);
     #[cfg(unix)]
     std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-    options.open(path).map(drop)
+    options.open(path).map(|file| give_to_owner_of_folder(&file, path))
 }
 
 /// A folder that only its owner can enter, with those above it.

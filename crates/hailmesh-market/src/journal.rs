@@ -171,6 +171,9 @@ pub enum SecretPurpose {
     Notes = 8,
     /// The slot's other notes: messages, numbers, labels and the payee. They are erased with contact details.
     PersonalNotes = 9,
+    /// When the car was away from the pickup after its arrival (P9.6): the version 1, a byte 1 if the last absence
+    /// lasts, and two `u64be` milliseconds for each absence. They are its start, and its end or else its first fix.
+    Absences = 10,
 }
 
 impl SecretPurpose {
@@ -198,6 +201,7 @@ impl SecretPurpose {
             7 => Some(Self::Arrival),
             8 => Some(Self::Notes),
             9 => Some(Self::PersonalNotes),
+            10 => Some(Self::Absences),
             _ => None,
         }
     }

@@ -35,8 +35,10 @@ impl Pair {
 
     /// The driver reports the arrival from afar, and its node counts the waiting all the same, as a dishonest one would.
     pub(crate) fn arrive_falsely(&mut self) {
-        ServiceBug::WaitsAnywhere.during(|| self.drive(Action::Arrive)).unwrap();
-        self.move_car(HERE, 0);
+        ServiceBug::WaitsAnywhere.during(|| {
+            self.drive(Action::Arrive).unwrap();
+            self.drive(|_| Action::Move(place(HERE))).unwrap();
+        });
     }
 
     /// The driver signs another ARRIVED.

@@ -61,6 +61,7 @@ mod tables;
 mod taximeter;
 mod told;
 mod verdicts;
+mod waiting;
 mod waits_for;
 mod wide_search;
 mod witness;

@@ -42,7 +42,8 @@ pub struct RideDetailsJson {
     pub car_area: Option<CarAreaJson>,
     /// Whether the car is at the pickup, and its driver has not said so yet.
     pub at_pickup: bool,
-    /// How far this driver's car is from the pickup, metres, until it has been there. Only then does waiting count.
+    /// How far this driver's car is from the pickup, metres, while it is not there before the boarding. No waiting
+    /// counts then.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pickup_away_m: Option<u32>,
     /// Whether the car first drops off another passenger. A rider reads this until it sees the car.

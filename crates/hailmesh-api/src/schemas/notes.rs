@@ -21,7 +21,7 @@ pub struct MessagesJson {
     pub pickup: Option<String>,
     /// The rider's name for the destination, from boarding on.
     pub drop: Option<String>,
-    /// Since when the waiting of a car at the pickup counts.
+    /// Since when the waiting of a car at the pickup counts. Each absence of the car moves this time on.
     pub waiting_since: Option<String>,
     /// Until when waiting costs nothing.
     pub waiting_free_until: Option<String>,

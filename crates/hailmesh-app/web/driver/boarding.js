@@ -44,7 +44,9 @@ export function boardingScreen(ride) {
   const isDark = isCodeWaiting(ride) && !isLongCode(ride);
   // After a failure the other code must be in sight.
   const offersOtherCode = isCodeWaiting(ride) || Boolean(state.error) || isLongCode(ride);
-  const waited = h("div", { class: "wide", role: "timer" }, since && clock(ride, now() - Date.parse(since)));
+  const awayM = state.details?.pickup_away_m;
+  const timer = since ? clock(ride, now() - Date.parse(since)) : awayM && stoppedClock(awayM);
+  const waited = h("div", { class: "wide", role: "timer" }, timer);
   return {
     ...onTheWay(ride),
     sheet: [
@@ -63,7 +65,7 @@ export function boardingScreen(ride) {
         h("div", { class: "drive-slot" }, offersOtherCode && otherCodeButton(ride)),
         isDark
           ? darkPhone()
-          : h("div", { class: since ? "row ends drive-wait" : "row ends" }, waited, mayClaim && noShow),
+          : h("div", { class: timer ? "row ends drive-wait" : "row ends" }, waited, mayClaim && noShow),
         h(
           "small",
           null,
@@ -108,6 +110,15 @@ function clock({ tariff, fare, taximeter }, waited) {
     : "";
   return [h("b", null, t("Waiting {time}", { time: countdown(waited - 999) })), h("small", null, terms)];
 }
+
+/**
+ * Waiting counts only at the pickup (P9.6).
+ * @param {number} awayM
+ */
+const stoppedClock = awayM => [
+  h("b", null, t("Waiting does not count")),
+  h("small", null, t("You are {away_m} from the pickup", { away_m: awayM })),
+];
 
 /** The rider is there, and the phone does not answer its code (P8.19). */
 const darkPhone = () =>

@@ -202,12 +202,11 @@ function lateness(bike, delayMs) {
  * How long the driver has waited, in a few words, and what that costs.
  * @param {PricedRide} ride
  */
-function waiting({ history, tariff, fare, taximeter }) {
+function waiting({ tariff, fare, taximeter }) {
   const { messages, details } = state;
   const isDriversWord = messages?.waiting_unwitnessed;
-  const since = isDriversWord ? messages.waiting_since : history.findLast(one => one.state === "arrived")?.at;
-  if (!since || !tariff || !messages?.waiting_since) return null;
-  const time = countdown(now() - Date.parse(since));
+  if (!tariff || !messages?.waiting_since) return null;
+  const time = countdown(now() - Date.parse(messages.waiting_since));
   const waited = isDriversWord
     ? t("The driver reports {time} of waiting.", { time })
     : t("The driver has waited {time}.", { time });

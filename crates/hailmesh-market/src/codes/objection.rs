@@ -21,6 +21,9 @@ messages! {
             "the bill charges {charged} for waiting, but the car was {} km away when the driver said that it had arrived",
             kilometres(away_m)
         ),
+        LeftEarly { counted_ms: Duration } = "bill_left_early" => format!(
+            "the driver says that you did not come, but the car waited only {} min at the pickup", minutes(counted_ms)
+        ),
         Early { planned_ms: Duration, on_board_ms: Duration } = "bill_early" => format!(
             "the bill is for a ride of {} min, but you were on board for {} min", minutes(planned_ms), minutes(on_board_ms)
         ),

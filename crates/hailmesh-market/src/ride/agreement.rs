@@ -15,17 +15,16 @@ use super::departure::Departure;
 use super::motion::Motion;
 use super::route::Route;
 use super::track::Track;
+use super::waiting::Absences;
 use crate::input::Origin;
 use crate::journal::{Bound, Record, SecretPurpose, SlotRef};
-use crate::matching::{RIDE_MAX_M, desk_pickup_at};
+use crate::matching::RIDE_MAX_M;
 use crate::tables::rates::Bucket;
 use crate::tables::sorted::SortedMap;
 use crate::whereabouts::Seen;
 
 /// How long a driver waits to hear where to come (P8.15).
 const SILENCE_MAX: Duration = Duration::from_secs(10);
-/// Least time after its arrival before a driver may claim a no-show (P9.6).
-const NO_SHOW_WAIT: Duration = Duration::from_secs(180);
 
 /// What a rider has of the card of its driver.
 #[derive(Debug, Clone, Default)]
@@ -92,6 +91,7 @@ pub(crate) struct Agreement {
     pub(crate) elsewhere_m: Option<u32>,
     /// Whether the car was elsewhere then, although it may have come since; false after a restart.
     pub(crate) was_elsewhere: bool,
+    pub(super) absences: Absences,
     pub(crate) ended: Option<Ending>,
     /// When the other side was last heard.
     pub(crate) heard: Timestamp,
@@ -174,6 +174,7 @@ impl Agreement {
             wrong_ask: None,
             right_code: None,
             was_elsewhere: false,
+            absences: Absences::default(),
             secrets: SortedMap::new(),
             firm_at: None,
             arrived_at: None,
@@ -391,50 +392,6 @@ impl Agreement {
         Some(DropPlace::from_opening(&self.opening(SecretPurpose::Drop)?).ok()?.point)
     }
 
-    /// Since when waiting counts (P9.3): from ARRIVED on, as this side signed or received it, but not
-    /// before the time that the driver has promised. The rider need not be at the kerb earlier. A driver
-    /// counts none while its car is elsewhere.
-    pub(crate) fn waits_since(&self) -> Option<Timestamp> {
-        self.arrived_at
-            .filter(|_| self.role() == Role::Rider || self.elsewhere_m.is_none())
-            .map(|arrived| self.wait_start(arrived))
-    }
-
-    /// Since when waiting counts for a car that has arrived at this time.
-    pub(crate) fn wait_start(&self, arrived: Timestamp) -> Timestamp {
-        let promised = self.firm_at.map(|at| at + self.accept.body().eta);
-        // A car that comes before the booked time waits for free until then.
-        let promised = promised.max(desk_pickup_at(self.request.body()));
-        arrived.max(promised.unwrap_or(arrived))
-    }
-
-    /// How long the driver waits before it may claim a no-show (P9.6).
-    pub(crate) fn no_show_wait(&self) -> Duration {
-        NO_SHOW_WAIT.max(self.free_wait())
-    }
-
-    /// How long waiting costs nothing.
-    pub(crate) fn free_wait(&self) -> Duration {
-        tariff_of(self.offer.body()).map_or(Duration::ZERO, |tariff| tariff.wait_free)
-    }
-
-    /// The waiting time at the pickup, until the boarding.
-    pub(crate) fn waited(&self) -> Duration {
-        let boarded =
-            self.unwitnessed_boarding().or(self.boarded_at).into_iter().chain(self.confirmed_at()).min();
-        match (self.waits_since(), boarded) {
-            (Some(arrived), Some(boarded)) => {
-                Duration::between(arrived, boarded).min(Duration::from_secs(3_600))
-            }
-            _ => Duration::ZERO,
-        }
-    }
-
-    /// The waiting time that a bill charges. A taximeter has counted it already.
-    pub(crate) fn billed_wait(&self) -> Duration {
-        if self.is_by_taximeter() { Duration::ZERO } else { self.waited() }
-    }
-
     /// What the driver claims for a ride that ends after boarding without the rider's signature (P9.5). That is the bill
     /// without its extras, which only the rider's signature can add. A taximeter's ride without a bill has no claim.
     pub(crate) fn fare_to_claim(&self, now: Timestamp, here: Option<&Seen>) -> Amount {
@@ -514,7 +471,7 @@ impl Agreement {
         self.statements.iter().any(|stored| stored.kind == Kind::Cosign)
     }
 
-    /// Whether the car is at the pickup, as far as this side can tell.
+    /// Whether the car has reached the pickup, as far as this side can tell.
     pub(crate) fn is_car_there(&self) -> bool {
         self.arrived_at.is_some() && self.elsewhere_m.is_none()
     }

@@ -61,7 +61,7 @@ pub struct RideDetails {
     pub pickup_at: Option<Timestamp>,
     /// From when a rider's ride should be over. If its driver does not answer then, ask the user (P8.18).
     pub overdue_at: Option<Timestamp>,
-    /// How far this driver's car is from the pickup, metres, until it has been there. Only then does waiting count.
+    /// How far this driver's car is from the pickup, metres, while it is not there before the boarding. No waiting counts then.
     pub pickup_away_m: Option<u32>,
     /// What the last bill is made of, if the ride has ended without the rider's signature of it.
     pub unsigned_bill: Option<BillParts>,
@@ -149,7 +149,7 @@ impl RidesView<'_> {
         details.is_out_of_reach = agreement.is_firm() && self.is_out_of_reach(now, agreement);
         details.earlier_car = self.rides.earlier_car(now, agreement);
         details.is_silent_near_pickup = self.is_silent_near_pickup(now, agreement);
-        let is_coming = agreement.is_firm() && !agreement.is_in_progress() && !agreement.is_car_there();
+        let is_coming = agreement.is_firm() && !agreement.is_in_progress() && !agreement.is_car_waiting();
         details.pickup_away_m = self.own_distance_to_pickup(agreement).filter(|_| is_coming);
         details.standstill = self.own_standstill(agreement);
         details.metered_fare = self.metered_fare(now, agreement);
@@ -262,13 +262,17 @@ impl Agreement {
         let ended_at = billed_at.or_else(|| Some(self.void()?.body().issued));
         let is_unproven = self.boarding() == Boarding::DriversWord;
         let is_read = claim.took_place && claim.basis != FareBasis::Estimate;
-        let elsewhere_m = self.elsewhere_m.filter(|_| self.state() == RideState::NoShow);
+        let is_no_show = self.state() == RideState::NoShow;
+        let elsewhere_m = self.elsewhere_m.filter(|_| is_no_show);
+        let shortened_wait =
+            self.ended.filter(|_| is_no_show).and_then(|ended| self.shortened_wait(ended.at));
         ended_at
             .and_then(|at| self.ended_early(at, from))
             .or(is_unproven.then_some(Objection::BoardingUnconfirmed))
             .into_iter()
             .chain(self.objection_to_taximeter(claim.total.amount).filter(|_| is_read))
             .chain(elsewhere_m.map(|away_m| Objection::Elsewhere { charged: claim.total, away_m }))
+            .chain(shortened_wait.map(|counted_ms| Objection::LeftEarly { counted_ms }))
             .collect()
     }
 }

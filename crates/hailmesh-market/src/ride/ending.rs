@@ -48,7 +48,7 @@ impl Agreement {
     pub(crate) fn is_rider_stranded(&self, now: Timestamp) -> bool {
         let is_no_show = self.void().is_some_and(|void| void.body().outcome == Outcome::NoShowClaimed)
             && self.firm_at.is_some_and(|at| at + self.no_show_wait() <= now)
-            && self.elsewhere_m.is_none()
+            && !self.has_not_waited(now)
             && !self.has_own_dispute();
         self.boarding() == Boarding::No && !is_no_show
     }
@@ -143,9 +143,9 @@ impl RidesView<'_> {
 
     /// P9.5: what it costs this side to cancel now, at most the agreed fare. Nothing if the car is or
     /// will be late or has stalled, while the other side is out of reach, if the car was elsewhere when its driver said
-    /// ARRIVED, if the driver is revoked, or if the user disputes the ride. Nothing, too, before a booked car has to
-    /// leave, for an overdue ride whose driver is gone, for one that rests on the driver's word, and while
-    /// the car may have another passenger.
+    /// ARRIVED or has left early, if the driver is revoked, or if the user disputes the ride. Nothing, too, before a
+    /// booked car has to leave, for an overdue ride whose driver is gone, for one that rests on the driver's word, and
+    /// while the car may have another passenger.
     pub(crate) fn fee_to_cancel(&self, now: Timestamp, agreement: &Agreement) -> Amount {
         let Some(tariff) = tariff_of(agreement.offer.body()) else { return Amount::ZERO };
         let since_ack = agreement.firm_at.map_or(Duration::ZERO, |at| Duration::between(at, now));
@@ -166,6 +166,7 @@ impl RidesView<'_> {
         let late = is_overdue
             || is_silent
             || agreement.elsewhere_m.is_some()
+            || agreement.has_left_early(now)
             || is_disputed
             || self.is_revoked(agreement);
         cancel_fee(tariff, agreement.role(), agreement.phase, since_ack, late)
@@ -247,18 +248,19 @@ impl RidesMut<'_> {
     pub(crate) fn claim_no_show(&mut self, ride: RideId) -> Result<(SlotRef, EndingTerms), Refusal> {
         let slot = self.view().permit(ride, PossibleAction::NoShow)?;
         let agreement = self.rides.agreements.get(&slot).ok_or(Refusal::UnknownRide { ride })?;
-        let (since, fee) = match agreement.waits_since().filter(|_| agreement.role() == Role::Driver) {
-            Some(since) => (since, agreement.no_show_fee().unwrap_or_default()),
-            None => (agreement.accept.body().pickup_by, Amount::ZERO),
+        let now = self.context.now();
+        let (waited, fee) = match agreement.role() {
+            Role::Driver => (agreement.waited_until(now), agreement.no_show_fee().unwrap_or_default()),
+            Role::Rider => (Duration::between(agreement.accept.body().pickup_by, now), Amount::ZERO),
         };
         // P9.7: a STATUS of the other side that names ARRIVED raises the grade.
         let heard = agreement.last_statement(Kind::Status, false).map(|stored| stored.bytes.to_vec());
         let body = NoShow {
             to: agreement.counterparty(),
-            issued: self.context.now(),
+            issued: now,
             agreement_id: agreement.bound.agreement,
             arrived_id: agreement.last_statement(Kind::Arrived, true).map(|stored| stored.id),
-            waited: Duration::between(since, self.context.now()),
+            waited,
             fee,
             heard: heard.filter(|bytes| bytes.len() <= 400),
             ext: Extensions::NONE,
@@ -270,7 +272,7 @@ impl RidesMut<'_> {
         records.extend(
             self.rides.agreements.get_mut(&slot).and_then(|agreement| agreement.note(&no_show, true)),
         );
-        records.extend(self.queue(slot, Kind::NoShow, id, no_show.bytes(), self.context.now()));
+        records.extend(self.queue(slot, Kind::NoShow, id, no_show.bytes(), now));
         self.context.persist(records);
         Ok((slot, EndingTerms { reason: EndReason::Late, fee, ref_id: Some(id) }))
     }

@@ -11,6 +11,7 @@ use hailmesh_wire::{
 use super::RidesView;
 use super::agreement::Agreement;
 use super::notes::Notebook;
+use super::position::{IN_SIGHT_M, metres};
 use super::possible::PossibleAction;
 use crate::codes::{Objection, Refusal};
 use crate::journal::{RideId, SlotRef};
@@ -110,10 +111,15 @@ impl Guards<'_> {
             Action::Board | Action::BoardUnconfirmed => self.check_meeting(&[Firm, EnRoute, Arrived]),
             Action::NoShow => {
                 self.check_phase(&[Arrived])?;
-                if let Some(away_m) = agreement.elsewhere_m {
-                    return Err(Refusal::NotAtPickup { away_m });
+                if agreement.waited_until(self.now) >= agreement.no_show_wait() {
+                    return Ok(());
                 }
-                self.check_time(agreement.waits_since().unwrap_or(self.now) + agreement.no_show_wait())
+                let since = agreement.waits_since().filter(|_| !agreement.is_car_away());
+                let away_m = || view.own_distance_to_pickup(agreement).or(agreement.elsewhere_m);
+                match since {
+                    Some(since) => self.check_time(agreement.clock_start(since) + agreement.no_show_wait()),
+                    None => Err(Refusal::NotAtPickup { away_m: away_m().unwrap_or(metres(IN_SIGHT_M)) }),
+                }
             }
             Action::AcceptChange | Action::DeclineChange => {
                 require(agreement.awaits_answer_to_change(), Refusal::ChangeNotPending)

@@ -10,6 +10,7 @@
 //! * `status`: what each side knows and lacks (P8.8); `openings`: who is shown what, and when (P8.7).
 //! * `position`: where the parties to a firm ride are (P8.10); `track`: the way of the car with its passenger.
 //! * `countdown`, `motion`, `stall`: when the car comes, whether it moves, and whether it has stalled.
+//! * `waiting`: the time that the car spends at the pickup.
 //! * `overlap`: a ride and the next one; `earlier_car`: the car that a passenger had before this one.
 //! * `view`, `details`: what the user sees; `history`: the same from the store; `watch`: what a program judges a car by.
 //! * `possible`, `guards`: what the user can do, and when; `other_cars`: the cars of a ride beside the one that it shows.
@@ -55,6 +56,7 @@ mod taximeter;
 mod track;
 pub(crate) mod vehicle;
 pub(crate) mod view;
+mod waiting;
 pub(crate) mod watch;
 
 use hailmesh_types::{Role, StatementId, Timestamp};

@@ -8,6 +8,7 @@ use super::agreement::Agreement;
 use super::boarding::Boarding;
 use super::motion::STALL_TIMEOUT;
 use super::track::Track;
+use super::waiting::Absences;
 use super::{MarketMut, Rides, RidesMut, RidesView};
 use crate::context::Context;
 use crate::input::Origin;
@@ -31,7 +32,7 @@ const AWAY_M: f64 = 500.0;
 /// A silent car is near the pickup from so long before it is expected.
 const NEAR_DRIVE_MAX: Duration = Duration::from_secs(120);
 /// Within this distance of the pickup the rider sees the car itself, metres.
-const IN_SIGHT_M: f64 = 200.0;
+pub(super) const IN_SIGHT_M: f64 = 200.0;
 /// The accuracy that is stated, since none is measured, metres.
 const ACCURACY_M: u16 = 10;
 /// The accuracy with which a car repeats its last position when it has entered a cell where a shift began, metres.
@@ -58,7 +59,7 @@ pub struct CarArea {
 }
 
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most half the globe")]
-const fn metres(distance_m: f64) -> u32 {
+pub(super) const fn metres(distance_m: f64) -> u32 {
     distance_m as u32
 }
 
@@ -151,8 +152,10 @@ impl Agreement {
         self.keep(SecretPurpose::Arrival, bytes)
     }
 
-    /// Takes up what [`Agreement::keep_arrival`] has recorded.
+    /// Takes up what [`Agreement::keep_arrival`] has recorded, and the car's absences since.
     pub(super) fn restore_arrival(&mut self) {
+        let absences = self.secrets.get(&SecretPurpose::Absences);
+        self.absences = absences.and_then(|record| Absences::decode(record.expose())).unwrap_or_default();
         let kept = self.secrets.get(&SecretPurpose::Arrival);
         self.was_late = kept.is_some_and(|bytes| bytes.expose().len() % 2 == 1);
         if let Some((at, away)) = kept.and_then(|bytes| bytes.expose().split_first_chunk()) {
@@ -281,10 +284,12 @@ impl MarketMut<'_> {
             |agreement: &&Agreement| agreement.role() == Role::Driver && agreement.ended.is_none();
         let under_way = self.rides.agreements.values().find(is_under_way);
         let slot = under_way.map(Agreement::slot);
-        let boarded = under_way.and_then(|agreement| {
-            agreement.boarded_at.or_else(|| Some(agreement.typed_code()?.body().issued))
+        let is_first = self.whereabouts.here().is_none();
+        let ride_at = under_way.and_then(|agreement| {
+            let boarded = agreement.boarded_at.or_else(|| Some(agreement.typed_code()?.body().issued));
+            boarded.or(agreement.firm_at.filter(|_| agreement.is_car_waiting()))
         });
-        let at = boarded.filter(|_| self.whereabouts.here().is_none()).unwrap_or(self.context.now());
+        let at = ride_at.filter(|_| is_first).unwrap_or(self.context.now());
         let drive_max =
             under_way.and_then(|agreement| self.view().next_drive_max(agreement, Seen { point, at }));
         if let Some(agreement) = slot.and_then(|slot| self.rides.agreements.get_mut(&slot)) {
@@ -301,6 +306,9 @@ impl MarketMut<'_> {
             for slot in self.rides.firm_slots(None) {
                 self.rides_mut().note_motion(slot, point.0);
                 self.rides_mut().begin_waiting_if_there(slot);
+                if !is_first && let Some(pickup) = self.rides.agreement(&slot).and_then(Agreement::pickup) {
+                    self.rides_mut().follow_wait(slot, pickup.point.distance_m(point.0));
+                }
             }
         }
         if let Some(slot) = slot {
@@ -449,6 +457,13 @@ impl RidesMut<'_> {
         let arrival = has_come.then(|| agreement.note_arrival(self.context.now(), None)).flatten();
         let ride = agreement.bound.ride;
         if is_car {
+            // A car in sight of the pickup never hides.
+            let away_m = |pickup: PickupPlace| {
+                if is_hidden { IN_SIGHT_M } else { pickup.point.distance_m(fix.point.0) }
+            };
+            if let Some(away_m) = agreement.pickup().map(away_m) {
+                self.follow_wait(slot, away_m);
+            }
             if is_hidden {
                 self.rides.agreements.get_mut(&slot)?.motion.note_hidden();
             } else {

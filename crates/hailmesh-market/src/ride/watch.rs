@@ -43,7 +43,7 @@ pub struct WatchFacts {
     pub is_key_lost: bool,
     /// Whether the rider has said that the passenger is not in this car.
     pub is_wrong_passenger: bool,
-    /// Whether the driver has reported the arrival, and the car has not been at the pickup.
+    /// Whether the driver has reported the arrival, and the car has not been at the pickup, or has left it early.
     pub is_car_elsewhere: bool,
     /// The drivers who have cancelled this ride.
     pub lost_drivers: Vec<PublicKey>,
@@ -86,7 +86,7 @@ impl RidesView<'_> {
             awaits_driver: agreement.awaits_void_until().is_some_and(|until| now < until),
             is_key_lost: agreement.awaits_void_until().is_some() && agreement.own_end().is_none(),
             is_wrong_passenger: agreement.is_wrong_passenger(),
-            is_car_elsewhere: agreement.elsewhere_m.is_some(),
+            is_car_elsewhere: agreement.has_not_waited(now),
             lost_drivers: slots.filter(has_cancelled).map(Agreement::counterparty).collect(),
         }
     }

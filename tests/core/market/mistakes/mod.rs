@@ -195,12 +195,24 @@ fn an_arrival_is_early() -> Story {
         .with(Mistake { phase: Phase::Arrival, person: Rider, deed: Deed::IdlesForAnHour })
 }
 
+fn the_car_leaves_after_its_arrival() -> Story {
+    let mistake = Mistake { phase: Phase::Arrival, person: FirstDriver, deed: Deed::LeavesAfterArriving };
+    Story::fixed_fare(Some(FirstDriver)).with(mistake)
+}
+
+fn the_code_is_typed_late() -> Story {
+    let mistake = Mistake { phase: Phase::Boarding, person: FirstDriver, deed: Deed::TypesTheCodeLate };
+    Story::fixed_fare(Some(FirstDriver)).with(mistake)
+}
+
 #[test]
-fn the_check_finds_three_seeded_bugs() {
+fn the_check_finds_seeded_bugs() {
     for (bug, story, fault) in [
         (ServiceBug::ClaimsOnTakenBackWord, a_confirmation_is_taken_back(), "taken back"),
         (ServiceBug::ErasesPayments, a_surplus_is_given_back(), "the truth is"),
-        (ServiceBug::WaitsAnywhere, an_arrival_is_early(), "before it came"),
+        (ServiceBug::WaitsAnywhere, an_arrival_is_early(), "away from the pickup"),
+        (ServiceBug::WaitsAnywhere, the_car_leaves_after_its_arrival(), "has not waited at the pickup"),
+        (ServiceBug::WaitsAnywhere, the_code_is_typed_late(), "away from the pickup"),
     ] {
         assert_eq!(failure(&story), None);
         let found = bug.during(|| failure(&story)).unwrap_or_default();
@@ -218,6 +230,10 @@ macro_rules! known_stories {
 }
 
 known_stories! {
+    the_car_leaves_while_the_riders_phone_is_off:
+        the_car_leaves_after_its_arrival().silent(Rider, Phase::Arrival, Phase::Arrival);
+    the_code_is_typed_late_into_a_phone_that_stays_off:
+        the_code_is_typed_late().silent(Rider, Phase::Boarding, Phase::Payment);
     a_driver_cancels_after_withdrawing_a_bill: Story::taximeter(Some(SecondDriver)).paying(Cash::Part, false)
         .silent(SecondDriver, Phase::Approach, Phase::Bill)
         .with(by_driver(FirstDriver, Phase::Approach, BoardUnconfirmed, Typed::Truth))

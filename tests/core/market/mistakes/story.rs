@@ -56,6 +56,10 @@ pub(super) enum Deed {
     /// The person presses nothing for as long as a mistake and its taking back last, and then does the right thing.
     Hesitates,
     IdlesForAnHour,
+    /// The driver reports the arrival, drives off, claims a no-show if the phone offers that, and comes back.
+    LeavesAfterArriving,
+    /// The driver sets out with the passenger, and types the code only at the destination.
+    TypesTheCodeLate,
     /// The node is killed and started again, and then the person does the right thing.
     Restarts,
     /// The person erases the contact details of all ended rides, and then does the right thing.
@@ -64,7 +68,7 @@ pub(super) enum Deed {
 
 impl Deed {
     pub(super) const fn replaces_right_deed(self) -> bool {
-        matches!(self, Self::Takes(..) | Self::IdlesForAnHour)
+        matches!(self, Self::Takes(..) | Self::IdlesForAnHour | Self::LeavesAfterArriving)
     }
 }
 

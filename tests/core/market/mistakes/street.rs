@@ -30,9 +30,9 @@ pub(super) struct Street<'a> {
     codes: [Option<String>; 2],
     /// What has changed hands in that car.
     pub(super) purse: Purse,
-    /// Where each car is, and when it has reached the pickup.
+    /// Where each car is, and from when to when it has stood at the pickup.
     places: [String; 2],
-    pub(super) arrived_ms: [Option<u64>; 2],
+    pub(super) stays_ms: [Vec<(u64, u64)>; 2],
     /// Whether each mistake that its maker wanted to take back could be taken back.
     pub(super) is_all_taken_back: bool,
     /// The mistakes that were made and taken back.
@@ -69,7 +69,7 @@ impl<'a> Street<'a> {
             codes: [None, None],
             purse: Purse::default(),
             places,
-            arrived_ms: [None; 2],
+            stays_ms: Default::default(),
             is_all_taken_back: true,
             taken_back: Vec::new(),
             choices: Vec::new(),
@@ -135,6 +135,8 @@ impl<'a> Street<'a> {
                         self.take_back(phase, person, driver, action, typed)
                     }
                     Deed::Hesitates => self.pass(2 * PRESS_MS),
+                    Deed::LeavesAfterArriving => self.leave_after_arriving(person),
+                    Deed::TypesTheCodeLate => self.drive_off(person, THERE),
                     Deed::Restarts => self.restart(person),
                     Deed::Erases => self.erase(person),
                     Deed::IdlesForAnHour => {}
@@ -174,10 +176,7 @@ impl<'a> Street<'a> {
         let driver = self.story.carrier.unwrap_or(Person::FirstDriver);
         let is_expected = self.story.carrier.is_some() && self.codes[driver as usize].is_some();
         match phase {
-            Phase::Arrival => {
-                HERE.clone_into(&mut self.places[driver as usize]);
-                self.arrived_ms[driver as usize] = Some(self.world.now_ms);
-            }
+            Phase::Arrival => self.reach_pickup(driver),
             Phase::Boarding if is_expected => self.true_ride = self.last_agreement(driver),
             Phase::Bill if self.true_ride.is_some() => THERE.clone_into(&mut self.places[driver as usize]),
             Phase::Payment if self.true_ride.is_some() => {
@@ -191,6 +190,31 @@ impl<'a> Street<'a> {
         if phase > Phase::Approach && !self.story.is_silent(driver, phase) {
             self.locate(driver);
         }
+    }
+
+    fn reach_pickup(&mut self, driver: Person) {
+        HERE.clone_into(&mut self.places[driver as usize]);
+        self.stays_ms[driver as usize].push((self.world.now_ms, u64::MAX));
+    }
+
+    /// A car leaves the pickup for a place, and stays there for longer than waiting is free.
+    fn drive_off(&mut self, driver: Person, to: &str) {
+        self.log.push(format!("{driver:?}: drives off"));
+        if let Some((_, until_ms)) = self.stays_ms[driver as usize].last_mut() {
+            *until_ms = self.world.now_ms.min(*until_ms);
+        }
+        to.clone_into(&mut self.places[driver as usize]);
+        self.pass(MINUTE_MS);
+        self.locate(driver);
+        self.pass(5 * MINUTE_MS);
+    }
+
+    fn leave_after_arriving(&mut self, driver: Person) {
+        self.act_rightly(Phase::Arrival, driver);
+        self.drive_off(driver, &off(1_000.0, 0.0));
+        self.press_if_offered(driver, driver, PossibleAction::NoShow, Typed::Truth);
+        self.reach_pickup(driver);
+        self.locate(driver);
     }
 
     /// A driver's phone gets a fix.
@@ -321,6 +345,12 @@ impl<'a> Street<'a> {
 
     fn note_choices(&mut self, phase: Phase, person: Person) {
         let mut deeds = vec![Deed::IdlesForAnHour, Deed::Restarts, Deed::Erases];
+        let is_at_pickup = person == self.story.carrier.unwrap_or(Person::FirstDriver);
+        match phase {
+            Phase::Arrival if is_at_pickup => deeds.push(Deed::LeavesAfterArriving),
+            Phase::Boarding if is_at_pickup && self.true_ride.is_some() => deeds.push(Deed::TypesTheCodeLate),
+            _ => {}
+        }
         for driver in DRIVERS {
             for action in self.screen(person, driver).map(|screen| screen.actions).unwrap_or_default() {
                 let entries: &[Typed] = match action.name() {

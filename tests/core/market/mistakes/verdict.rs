@@ -2,7 +2,7 @@
 
 use hailmesh_coop::{RideProof, SignedRide};
 use hailmesh_market::{Action, Boarding, PossibleAction, StoredRide};
-use hailmesh_types::{Amount, Duration};
+use hailmesh_types::{Amount, Duration, Timestamp};
 use hailmesh_wire::{Balance, Complete, Outcome, RideState, StoredSignatures, Void};
 
 use super::cash::Purse;
@@ -12,6 +12,8 @@ use super::street::Street;
 use crate::history::of_ride;
 use crate::scenarios::HERE;
 use crate::world::*;
+
+const NO_SHOW_WAIT: Duration = Duration::from_secs(180);
 
 impl Street<'_> {
     /// Nobody is trapped: every open ride has an action that ends it, or leads to its end without the other side.
@@ -169,22 +171,28 @@ impl Street<'_> {
         self.faults.extend(self.world.checker.violations.iter().map(|violation| format!("{violation:?}")));
     }
 
-    /// No claim is above its bill, and no taximeter's ride has a claim of a fare without a bill. Nobody is charged for
-    /// waiting, or for not coming, before the car has been at the pickup.
+    /// No claim is above its bill, and no taximeter's ride has a claim of a fare without a bill. A charge for
+    /// waiting, or for not coming, rests only on the time that the car has stood at the pickup.
     fn check_claims(&mut self, driver: Person) {
         let bills = self.world.statements::<Complete>(self.name(driver), Whose::Own);
-        let arrived = self.arrived_ms[driver as usize].map(|ms| {
-            self.world.time(self.name(driver))
-                - Duration::from_millis(u32::try_from(self.world.now_ms - ms).unwrap())
-        });
-        let waited_by = |at| arrived.map_or(Duration::ZERO, |arrived| Duration::between(arrived, at));
+        let now = self.world.time(self.name(driver));
+        let waited_by = |at: Timestamp| {
+            let at_ms = self.world.now_ms - now.millis_since(at);
+            let stays = self.stays_ms[driver as usize].iter();
+            let waited_ms: u64 = stays.map(|(from, until)| at_ms.min(*until).saturating_sub(*from)).sum();
+            Duration::from_millis(u32::try_from(waited_ms).unwrap())
+        };
         for bill in bills.iter().map(|bill| bill.body()).filter(|bill| bill.wait > waited_by(bill.issued)) {
-            self.faults.push(format!("the {driver:?} bills {:?} of waiting before it came", bill.wait));
+            self.faults.push(format!("the {driver:?} bills {:?} of waiting away from the pickup", bill.wait));
         }
         for void in self.world.statements::<Void>(self.name(driver), Whose::Own) {
             let void = void.body();
-            if void.outcome == Outcome::NoShowClaimed && waited_by(void.issued) == Duration::ZERO {
-                self.faults.push(format!("the {driver:?} claims a no-show, and has not been at the pickup"));
+            // A ride on the driver's word ends with the same outcome, and needs no wait.
+            let is_fee = void.fee > Amount::ZERO && !void.ends_unconfirmed_ride();
+            let wait_min = if is_fee { NO_SHOW_WAIT } else { Duration::from_millis(1) };
+            if void.outcome == Outcome::NoShowClaimed && waited_by(void.issued) < wait_min {
+                self.faults
+                    .push(format!("the {driver:?} claims a no-show, and has not waited at the pickup"));
             }
             let own_bills = bills.iter().filter(|bill| Some(bill.body().agreement_id) == void.agreement_id);
             let is_of_fare = void.board_secret.is_some() || void.ends_unconfirmed_ride();

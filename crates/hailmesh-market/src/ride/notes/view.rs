@@ -45,7 +45,7 @@ pub struct RideNotes {
     pub pickup: Option<Private<String>>,
     /// The rider's name for the destination.
     pub drop: Option<Private<String>>,
-    /// While the car waits: since when that counts, and from when its driver may claim a no-show.
+    /// While the car waits: since when that counts, moved on by its absences, and from when its driver may claim a no-show.
     pub waiting: Option<(Timestamp, Timestamp)>,
     /// Until when waiting at the pickup is free.
     pub waiting_free_until: Option<Timestamp>,
@@ -121,10 +121,12 @@ pub(crate) fn notes_of(
     });
     let on_card = || agreement.contact().filter(|_| agreement.role() == Role::Driver).map(|card| card.phone);
     let envelope = |entry: &Entry| Arc::clone(entry.note.bytes());
-    let is_waiting = agreement.is_firm() && !agreement.is_in_progress() && agreement.is_car_there();
-    let said_since =
-        agreement.unwitnessed_arrival().filter(|_| is_waiting).map(|at| agreement.wait_start(at));
-    let waits_since = agreement.waits_since().filter(|_| is_waiting);
+    let is_waiting = agreement.is_firm() && !agreement.is_in_progress() && agreement.is_car_waiting();
+    let clock_start = |arrived: Option<Timestamp>| {
+        arrived.filter(|_| is_waiting).map(|at| agreement.clock_start(agreement.wait_start(at)))
+    };
+    let said_since = clock_start(agreement.unwitnessed_arrival());
+    let waits_since = clock_start(agreement.arrived_at);
     let is_waiting_unwitnessed = said_since.is_some() && said_since < waits_since;
     let has_room = may_send && !book.is_refused;
     let drop = agreement.changed_destination().map(|to| to.label.0.clone()).or_else(|| book.drop_label());

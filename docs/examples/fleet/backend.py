@@ -8,6 +8,8 @@ import urllib.request
 from pathlib import Path
 from typing import Any
 
+ENDINGS = {"completed", "cancelled", "no_show"}
+
 url, token, trackers = sys.argv[1], Path(sys.argv[2]).read_text().strip(), Path(sys.argv[3])
 books = sqlite3.connect(sys.argv[4])
 books.execute("CREATE TABLE IF NOT EXISTS rides (ride_id PRIMARY KEY, car, agreement, state, signed)")
@@ -47,6 +49,10 @@ while True:
         for entry in feed["items"]:
             signed = entry["signed"] and entry["signed"]["amount"]
             row = (entry["ride_id"], entry["car"], entry["agreement"], entry["state"], signed)
-            books.execute("REPLACE INTO rides VALUES (?, ?, ?, ?, ?)", row)
-            print(f"car {entry['car']}: ride {entry['ride_id']} is {entry['state']}", flush=True)
+            # A restored fleet repeats old entries, and then says "unknown". Neither replaces an ending.
+            stored = books.execute("SELECT state FROM rides WHERE ride_id = ?", (entry["ride_id"],)).fetchone()
+            if entry["state"] in ENDINGS or not stored or stored[0] not in ENDINGS:
+                books.execute("REPLACE INTO rides VALUES (?, ?, ?, ?, ?)", row)
         books.execute("UPDATE cursor SET next = ?, feed_id = ?", (feed["next"], feed["feed_id"]))
+    for entry in feed["items"]:
+        print(f"car {entry['car']}: ride {entry['ride_id']} is {entry['state']}", flush=True)

@@ -4,7 +4,7 @@ use hailmesh_market::{Action, Record, Update};
 use hailmesh_sim::checker::Journal;
 use hailmesh_wire::{AnyStatement, Receipt, Replacement, RideState, ShiftCert, Verified};
 
-use crate::scenarios::{HERE, NEAR, THERE, firm_pair};
+use crate::scenarios::{HERE, NEAR, THERE, board, firm_pair};
 use crate::world::*;
 
 const DAY_MS: i64 = 86_400_000;
@@ -61,6 +61,24 @@ fn after_the_loss_of_a_journal_two_certificates_are_no_evidence() {
     assert_eq!(certs[1].body().replaces.as_ref().map(|replaces| replaces.cert), Some(None));
     assert!(world.hosts[rider].events.len() >= heard);
     assert_no_accusation(&world);
+}
+
+#[test]
+fn a_ride_that_is_open_in_a_restored_journal_has_an_unknown_ending_also_after_a_restart() {
+    let mut world = World::of(93);
+    let (driver, rider, ride) = firm_pair(&mut world);
+    board(&mut world, driver, rider, ride);
+    for host in [driver, rider] {
+        for is_restored in [true, false] {
+            world.crash(host);
+            world.hosts[host].is_restored = is_restored;
+            world.start(host);
+            let view = world.last_ride(host).unwrap();
+            assert_eq!((view.state, view.cancelled_by, &view.account), (RideState::Unknown, None, &None));
+            assert!(view.state.is_over() && view.details.fare.is_none());
+            assert!(view.history.iter().all(|step| step.state != RideState::Cancelled), "{view:?}");
+        }
+    }
 }
 
 #[test]

@@ -421,7 +421,7 @@ fn an_old_backup_of_a_rider_signs_nothing_with_its_old_keys() {
     let sent = world.sent.len();
     world.hosts[rider].is_restored = true;
     world.start(rider);
-    assert_eq!(world.state(rider, ride), Some(RideState::Cancelled));
+    assert_eq!(world.state(rider, ride), Some(RideState::Unknown));
     world.run(60_000);
     let spoke = world.sent[sent..].iter().any(|(from, _, frame)| {
         let content = Frame::decode(frame).unwrap().content;

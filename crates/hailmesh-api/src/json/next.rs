@@ -148,6 +148,10 @@ fn usual_step(ride: &RideView, reveal: bool) -> Option<NextJson> {
         (Role::Rider, RideState::InProgress) if details.is_on_riders_word => {
             step(None, "you have confirmed this car; if that was a mistake, `deny-boarding` takes it back".to_owned())
         }
+        (_, RideState::Unknown) => step(
+            None,
+            "the journal was restored or copied during this ride: ask the other side how it ended, and what it cost".to_owned(),
+        ),
         _ if !ride.state.is_over() || !ride.has_receipt => None,
         _ => money_step(ride),
     }

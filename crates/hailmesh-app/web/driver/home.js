@@ -16,6 +16,7 @@ import { heading, item, toggle } from "../parts.js";
 import { preferenceSwitch } from "../ride/preference-switch.js";
 import { unpaidRow } from "../ride/collect.js";
 import { contactRow, unread } from "../ride/messages.js";
+import { unknownEnding } from "../ride/price.js";
 import { problemButton } from "../ride/problem.js";
 import { openReceipt } from "../ride/record.js";
 import { hour, span, t, weekday } from "../say.js";
@@ -195,6 +196,7 @@ function ending({ state, cancelled_by: by, history }) {
   const isTakenBack = ["request_withdrawn", "no_longer_free"].includes(history.at(-1)?.message?.code ?? "");
   if (state === "completed" || state === "declined" || by === "rider" || isTakenBack) return "";
   if (by) return t("You have cancelled.");
+  if (state === "unknown") return unknownEnding();
   if (state === "no_show") return t("You and the rider did not meet.");
   return state === "expired" ? t("The request has run out.") : t("The ride has ended.");
 }

@@ -95,7 +95,8 @@ function row(record) {
   const words = priceWords(price);
   const { account } = payment;
   const received = isPaid(payment) && !account?.refunded && account?.paid;
-  const figure = received ? money(received) : !isOpen(ride) && Boolean(price.sum?.amount) && words.figure;
+  const hasSum = !isOpen(ride) && ride.state !== "unknown" && Boolean(price.sum?.amount);
+  const figure = received ? money(received) : hasSum && words.figure;
   const isDriverSigned = ride.role === "driver" && Boolean(payment.paid) && !ride.cost;
   const reference = ride.name && t("Ref. {name}", { name: ride.name });
   return h(

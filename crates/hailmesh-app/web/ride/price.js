@@ -73,6 +73,10 @@ export function priceLine(ride) {
   return sum ? `${meterLine(sum)}, ${figure}${ride.period ? ` (${ride.period})` : ""}` : line;
 }
 
+/** What stands in place of a sum for a ride in the state `unknown`. */
+export const unknownEnding = () =>
+  t("This record was restored from a copy, so it does not show how the ride ended or what it cost.");
+
 /** @param {Money} sum */
 export const meterLine = sum => t("By the meter: {price} so far", { price: money(sum) });
 

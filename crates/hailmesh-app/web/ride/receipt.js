@@ -18,7 +18,7 @@ import { takesPayment } from "./collect.js";
 import { correctionNote, undeliveredNote } from "./correction.js";
 import { contactRow } from "./messages.js";
 import { leaveRefundButton, payPanel, refundButton } from "./pay.js";
-import { priceOf } from "./price.js";
+import { priceOf, unknownEnding } from "./price.js";
 import { problemButton } from "./problem.js";
 import { noRecord } from "./record.js";
 import { isSumAsked, settlement } from "./settlement.js";
@@ -35,6 +35,7 @@ import { waypointName } from "./stops.js";
 export function outcome(ride) {
   if (ride.state === "completed") return "";
   if (isOpen(ride)) return t("Under way");
+  if (ride.state === "unknown") return t("Ending unknown");
   if (ride.cancelled_by === "rider") return t("Cancelled by the rider");
   if (ride.cancelled_by === "driver") return t("Cancelled by the driver");
   if (ride.corrected) return t("Did not take place");
@@ -227,6 +228,7 @@ const hasUnsignedParts = ({ unsigned_bill: bill, correction }) =>
 /** @type {(ride: RideJson, payment: PaymentJson, details: RideDetailsJson) => string} */
 function signers(ride, payment, { correction }) {
   const [{ state: stage, cost, claimed, taximeter }, owed] = [ride, payment.account?.owed];
+  if (stage === "unknown") return unknownEnding();
   if (owed?.basis === "discount") return t("The rider has signed a higher sum, and the driver has lowered it.");
   if (correction?.signed?.by_coop) return t("The co-op and the driver have both signed a correction of this ride.");
   if (correction?.signed) return t("Rider and driver have both signed a correction of this ride.");

@@ -12,7 +12,7 @@ import { correctionNote, undeliveredNote } from "../ride/correction.js";
 import { contactRow } from "../ride/messages.js";
 import { carLine } from "../ride/parties.js";
 import { payPanel } from "../ride/pay.js";
-import { priceLine } from "../ride/price.js";
+import { priceLine, unknownEnding } from "../ride/price.js";
 import { problemButton } from "../ride/problem.js";
 import { openReceipt } from "../ride/record.js";
 import { isSumAsked, settlement } from "../ride/settlement.js";
@@ -121,6 +121,7 @@ const isStopped = ride => ride.no_match && ride.state === "cancelled";
 /** @param {RideJson} ride */
 function title(ride) {
   if (ride.no_match) return isStopped(ride) ? t("You stopped asking") : t("No driver took the ride");
+  if (ride.state === "unknown") return t("Ending unknown");
   if (ride.corrected && ride.state !== "completed" && !ride.cancelled_by) return t("The ride did not take place");
   if (isDenied(ride) || ride.state === "no_show") return t("You and the driver did not meet");
   if (ride.cancelled_by === "driver") return t("The driver has cancelled");
@@ -132,6 +133,7 @@ function due(ride) {
   const { state: stage, cost, claimed } = ride;
   const sum = cost?.amount ? cost : claimed;
   if (!sum && stage === "completed") return priceLine(ride);
+  if (stage === "unknown") return unknownEnding();
   if (!sum?.amount) return t("It costs nothing.");
   const price = money(sum);
   if (stage === "completed" || state.details?.correction?.signed || ride.price?.basis === "discount")

@@ -308,7 +308,7 @@ impl Booking {
         let now = time.now;
         let (owed, _) = owed(report);
         self.note_ended_ride(report);
-        let has_left = view.cancelled_by == Some(Role::Rider);
+        let has_left = view.cancelled_by == Some(Role::Rider) || view.state == RideState::Unknown;
         let has_declined = view
             .no_match
             .as_ref()

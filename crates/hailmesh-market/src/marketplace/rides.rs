@@ -96,12 +96,13 @@ impl Marketplace {
         Ok([draft.fare.total, draft.exact_total].map(|amount| agreement.money(amount)))
     }
 
-    /// What a ride costs, with the meaning of that sum. None for a search.
+    /// What a ride costs, with the meaning of that sum. None for a search, and for an unknown ending.
     fn fare(&self, ride: RideId) -> Option<Fare> {
         let shared = &self.shared;
         if shared.rides.get(&ride)?.state != RideState::Requested {
             let agreement = shared.rides.agreement_of(ride)?;
-            return Some(Fare { period: self.period_name(agreement), ..agreement.fare_shown() });
+            let fare = Fare { period: self.period_name(agreement), ..agreement.fare_shown() };
+            return (agreement.state() != RideState::Unknown).then_some(fare);
         }
         let Side::Driver(driver) = &self.side else { return None };
         let (_, wanted) = driver.wanted(ride)?;

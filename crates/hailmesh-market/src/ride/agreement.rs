@@ -266,6 +266,9 @@ impl Agreement {
 
     /// The state that the user sees.
     pub(crate) fn state(&self) -> RideState {
+        if self.is_ending_unknown() {
+            return RideState::Unknown;
+        }
         self.ended.map_or(self.phase, |ended| ended.shown)
     }
 

@@ -23,8 +23,7 @@ impl Agreement {
 
     /// The money of this ride, if it is in this state.
     pub(crate) fn account_in(&self, state: RideState) -> RideAccount {
-        let took_place = state.is_over().then_some(state == RideState::Completed);
-        RideAccount::new(StatedSums { took_place, ..self.stated_sums() }, &self.money)
+        RideAccount::new(StatedSums { took_place: took_place(state), ..self.stated_sums() }, &self.money)
     }
 
     pub(super) fn stated_sums(&self) -> StatedSums {
@@ -32,7 +31,7 @@ impl Agreement {
             fare: self.money(self.fare()),
             cash_step: self.request.body().ext.cash_step(),
             is_by_taximeter: self.is_by_taximeter(),
-            took_place: self.ended.map(|ended| ended.shown == RideState::Completed),
+            took_place: took_place(self.state()),
             bill: self.complete.as_ref().map(|bill| self.parts(bill.body())),
             is_cosigned: self.is_cosigned(),
             claim: self.stated_claim().filter(|_| !self.has_claim_lapsed()),
@@ -151,4 +150,9 @@ impl RidesMut<'_> {
         }
         self.send_note(slot, NoteContent::Agreed(total))
     }
+}
+
+/// Whether a ride in this state has had its passenger. None while it is open, and if its ending is unknown.
+fn took_place(state: RideState) -> Option<bool> {
+    (state.is_over() && state != RideState::Unknown).then_some(state == RideState::Completed)
 }

@@ -222,7 +222,7 @@ impl Agreement {
                 Some(corrected) => corrected.took_place.then(|| corrected.parts()),
                 None => bill.map(|bill| self.parts(bill.body())),
             },
-            fare: Some(self.fare_shown()),
+            fare: (!self.is_ending_unknown()).then(|| self.fare_shown()),
             corrections: self.corrections_shown(),
             is_on_riders_word: self.rests_on_riders_word()
                 && !self.is_fare_signed()

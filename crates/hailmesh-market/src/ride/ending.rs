@@ -36,6 +36,14 @@ impl Default for EndingTerms {
 }
 
 impl Agreement {
+    /// Whether the slot was closed without an end statement, because its key was lost (P16.3). The ride may have gone on in
+    /// a part of the journal that is lost too.
+    pub(super) fn is_ending_unknown(&self) -> bool {
+        let is_cancelled =
+            |ended: Ending| matches!(ended.outcome, Outcome::DriverCancelled | Outcome::RiderCancelled);
+        self.ended.is_some_and(is_cancelled) && self.own_end().is_none() && self.void().is_none()
+    }
+
     /// Whether this rider's user has cancelled the ride, and not its node.
     pub(super) fn is_cancelled_by_user(&self) -> bool {
         self.cancellation().filter(|_| self.role() == Role::Rider).is_some_and(|release| {

@@ -123,7 +123,7 @@ impl Ride {
             step.state = RideState::Requested;
         }
         let firm = agreement.firm_at.map(|at| (RideState::Firm, at));
-        let ended = agreement.ended.map(|ended| (ended.shown, ended.at));
+        let ended = agreement.ended.map(|ended| (agreement.state(), ended.at));
         let mut last = None;
         for (state, at) in
             [(bound, agreement.bound.at)].into_iter().chain(firm).chain(steps.iter().copied()).chain(ended)

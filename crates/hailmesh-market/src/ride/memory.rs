@@ -80,6 +80,7 @@ impl Rides {
                 (state, Some(Reason::OtherCarCounts))
             }
             Some((.., RideState::Completed)) => (RideState::Completed, reason),
+            Some((.., RideState::Unknown)) => (RideState::Unknown, Some(Reason::JournalRestored)),
             _ => (state, reason),
         };
         // A trip begins when its code is typed, which may be long before the answer.

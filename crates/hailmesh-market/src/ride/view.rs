@@ -54,7 +54,7 @@ pub struct RideView {
     pub claimed: Option<Amount>,
     /// The fee that the rider has conceded by cancelling.
     pub conceded: Option<Amount>,
-    /// What is owed, proposed, paid, tipped and returned, and the balance. None for a search.
+    /// What is owed, proposed, paid, tipped and returned, and the balance. None for a search, and for an unknown ending.
     pub account: Option<RideAccount>,
     /// The stars that the other side has given, 1 to 5.
     pub stars: Option<u8>,
@@ -201,7 +201,7 @@ pub(super) fn view_of(ride: RideId, entry: &Ride, agreement: Option<&Agreement>)
     // A rider asks several drivers at a time: the ride has no name before one is taken.
     let had_car = entry.history.iter().any(|step| step.state == RideState::Firm);
     let is_open = entry.role == Role::Rider && entry.state == RideState::Requested && !had_car;
-    let account = agreement.map(Agreement::account);
+    let account = agreement.filter(|agreement| !agreement.is_ending_unknown()).map(Agreement::account);
     let sums = agreement.zip(account.as_ref()).map(|(it, account)| sums_of(it, account)).unwrap_or_default();
     RideView {
         ride,

@@ -32,7 +32,7 @@ pub struct Receipt {
 #[non_exhaustive]
 pub struct Ending {
     /// The terminal state, such as `Completed`, `Cancelled` or `NoShow`. A search without a car is `Expired` or
-    /// `Declined`.
+    /// `Declined`. A ride that was open in a restored journal is `Unknown`, and has no sums.
     pub state: RideState,
     /// The side that has cancelled, if one has.
     pub cancelled_by: Option<Role>,

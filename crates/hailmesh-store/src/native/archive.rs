@@ -128,7 +128,7 @@ impl Archive {
     }
 
     /// Adds the rides and the ended orders of an earlier journal, as older than all of its own. The keys come erased, and
-    /// open rides cancelled, as when a node has lost its keys (P11.8). It is safe to repeat.
+    /// open rides given up, as when a node has lost its keys (P11.8). It is safe to repeat.
     pub async fn add_history_of(&mut self, source: &mut Self) -> Result<(), Error> {
         let restore = self.tables.begin_import().await?;
         let mut keys = source.all(KEYS).await?;

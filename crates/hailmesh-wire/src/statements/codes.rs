@@ -140,7 +140,7 @@ codes! {
         Expired = 13 "expired",
         /// The driver declined.
         Declined = 14 "declined",
-        /// The party does not know the agreement.
+        /// In STATUS, the party does not know the agreement. For a user, the node cannot know how the ride has ended.
         Unknown = 15 "unknown",
     }
 }
@@ -161,10 +161,10 @@ impl RideState {
         )
     }
 
-    /// Whether the ride has ended; false for an unknown one.
+    /// Whether the ride has ended, if only in an unknown way.
     #[must_use]
     pub const fn is_over(self) -> bool {
-        !self.is_open() && !matches!(self, Self::Unknown)
+        !self.is_open()
     }
 }
 

@@ -6,6 +6,7 @@ use hailmesh_api::schemas::{
 };
 use hailmesh_market::FareBasis;
 use hailmesh_types::Role;
+use hailmesh_wire::RideState;
 
 use crate::output;
 
@@ -22,7 +23,11 @@ pub(super) fn state(ride: &RideSummary) -> String {
 /// A state as text, with the side that cancelled.
 pub(super) fn state_in_words(state: &str, cancelled_by: Option<&str>) -> String {
     let by = cancelled_by.map_or_else(String::new, |side| format!(" by the {side}"));
-    let state = if state == "arrived" { "at the pickup" } else { state };
+    let state = match state {
+        "arrived" => "at the pickup",
+        "unknown" => "over, ending unknown",
+        state => state,
+    };
     format!("{}{by}", state.replace('_', " "))
 }
 
@@ -42,6 +47,7 @@ pub(super) fn cost(ride: &RideSummary, price: Option<&PriceJson>) -> String {
     let cost = match price {
         Some(price) => output::price(price),
         None if ride.is_open() => String::new(),
+        None if ride.state() == Some(RideState::Unknown) => "unknown".to_owned(),
         None => "nothing".to_owned(),
     };
     if ride.disputed { format!("{cost}, disputed") } else { cost }

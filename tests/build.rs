@@ -12,7 +12,7 @@ use std::{env, fs};
 
 use Thing::{
     AllTests, Bundle, ContainerEngine, ExampleRider, LoopbackRange, Module, Namespaces, Package, Postgres,
-    PostgresPrograms, Program, RushHour,
+    PostgresPrograms, Program, Root, RushHour,
 };
 
 /// The names of the needs, and what each consists of.
@@ -43,6 +43,7 @@ const NEEDS: &[(&str, &[Thing])] = &[
     ("phone", &[Program("chromium"), Module("playwright"), Bundle]),
     ("pgbouncer", &[PostgresPrograms, Program("pgbouncer")]),
     ("postgres", &[Postgres]),
+    ("root", &[Root]),
     ("routers", &[Program("unshare"), Program("nsenter"), Program("ip"), Program("nft"), Namespaces]),
     ("rush-hour", &[RushHour]),
     ("script", &[Program("script")]),
@@ -76,6 +77,8 @@ enum Thing {
     Postgres,
     /// A kernel that lets this user make user, network and mount namespaces.
     Namespaces,
+    /// The right to give files to other users.
+    Root,
     /// Further addresses on loopback, such as 127.0.0.2. macOS has none.
     LoopbackRange,
     /// A running container engine with Compose.
@@ -157,7 +160,7 @@ fn rush_hour() -> PathBuf {
 
 impl Thing {
     fn is_installable(self) -> bool {
-        !matches!(self, Namespaces | LoopbackRange | ContainerEngine | RushHour | AllTests)
+        !matches!(self, Namespaces | Root | LoopbackRange | ContainerEngine | RushHour | AllTests)
     }
 }
 
@@ -188,9 +191,8 @@ impl Survey {
                 let versions = fs::read_dir(POSTGRES_VERSIONS).into_iter().flatten().flatten();
                 let mut folders = path();
                 folders.extend(versions.map(|version| version.path().join("bin")));
-                let is_root = output("id", &["-u"]).is_some_and(|user| user.trim() == "0");
                 ["initdb", "postgres"].iter().all(|name| self.finds_in(folders.clone(), name))
-                    && (!is_root || self.finds(Program("setpriv")))
+                    && (!self.finds(Root) || self.finds(Program("setpriv")))
             }
             Postgres => env::var_os(POSTGRES_URL).is_some() || self.finds(PostgresPrograms),
             // Only a refusal counts: `unshare` itself can be installed.
@@ -198,6 +200,7 @@ impl Survey {
                 let tried = Command::new("unshare").args(["-rnm", "true"]).output();
                 !tried.is_ok_and(|tried| !tried.status.success())
             }
+            Root => output("id", &["-u"]).is_some_and(|user| user.trim() == "0"),
             LoopbackRange => std::net::UdpSocket::bind("127.0.0.2:0").is_ok(),
             ContainerEngine => output("docker", &["compose", "version"])
                 .and_then(|_| output("docker", &["version"]))

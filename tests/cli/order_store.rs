@@ -75,7 +75,7 @@ async fn damaged_orders_fail_the_health_checks_and_are_kept() {
 }
 
 #[test]
-fn the_key_of_an_order_that_an_older_journal_lacks_is_refused() {
+fn an_older_journal_takes_no_order_until_its_loss_is_accepted() {
     let place = Place::new("lost-order");
     place.node(&["rider"]).terminate();
     shell(&place, "mkdir old && cp data/hailmesh/rider/hailmesh.db* old");
@@ -83,6 +83,20 @@ fn the_key_of_an_order_that_an_older_journal_lacks_is_refused() {
     order(&place, "guest");
     rider.terminate();
     shell(&place, "rm data/hailmesh/rider/hailmesh.db* && cp old/* data/hailmesh/rider");
+    assert!(place.refused(1, &["rider", "--no-mdns"]).contains("store forget"));
+    place.json(0, &["store", "forget"]);
+    let _rider = place.node(&["rider"]);
+    assert_eq!(order(&place, "guest")["order_state"], "searching");
+}
+
+#[test]
+fn the_key_of_an_order_whose_write_is_lost_is_refused() {
+    let place = Place::new("lost-write");
+    let rider = place.node(&["rider"]);
+    shell(&place, "mkdir old && cp data/hailmesh/rider/hailmesh.db* old");
+    order(&place, "guest");
+    rider.kill();
+    shell(&place, "cp old/* data/hailmesh/rider");
     let _rider = place.node(&["rider"]);
     let again = ["order", "place", "guest", "--from", FROM, "--to", TO];
     assert!(place.refused(1, &again).contains("has lost the newest state of the order"));

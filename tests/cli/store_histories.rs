@@ -43,6 +43,8 @@ struct History {
     open: Option<Value>,
     /// The fares that the operator has not given up, in cents.
     fares: usize,
+    /// Whether the operator has accepted a loss since the last run.
+    has_forgotten: bool,
 }
 
 impl History {
@@ -70,7 +72,7 @@ impl History {
                 shell(&self.place, "rm $D/stores.jsonl");
             } else if self.place.path("unmounted").exists() {
                 shell(&self.place, "rmdir disk; mv unmounted disk");
-            } else if store != self.store {
+            } else if store != self.store && !line.contains("takes new keys") {
                 store.clone_from(&self.store);
             } else {
                 assert!(line.contains("store forget"), "no remedy");
@@ -86,6 +88,7 @@ impl History {
     fn forget(&mut self) {
         self.command(&["store", "forget"]);
         self.fares = 0;
+        self.has_forgotten = true;
     }
 
     fn listed(&self, ride: &Value) -> Option<Value> {
@@ -101,13 +104,9 @@ impl History {
         };
         if let Some(open) = self.open.take() {
             let is_kept = self.listed(&open).is_some_and(|ride| ride["state"] == "en_route");
-            let is_announced =
-                ["takes new keys", "store forget"].iter().any(|text| node.stderr().contains(text));
-            assert!(
-                is_kept || is_announced || self.fares == 0 && node.stderr().contains("key"),
-                "an open ride is lost in silence"
-            );
+            assert!(is_kept || self.has_forgotten, "an open ride is lost without its operator's consent");
         }
+        self.has_forgotten = false;
         // A restored home may know an older ride as open.
         self.place.run(&["ride", "cancel"]);
         let (rider, _rider, ride) = book(&self.place);
@@ -172,7 +171,16 @@ fn play(seed: u64, server: Option<String>) {
     let stores: Vec<String> = server.into_iter().chain(files).chain(["home".to_owned()]).collect();
     let mut random = ChaCha8Rng::seed_from_u64(seed);
     let store = if random.random_bool(0.5) { stores[0].clone() } else { "home".to_owned() };
-    let mut history = History { place, random, stores, store, rides: Vec::new(), open: None, fares: 0 };
+    let mut history = History {
+        place,
+        random,
+        stores,
+        store,
+        rides: Vec::new(),
+        open: None,
+        fares: 0,
+        has_forgotten: false,
+    };
     fs::create_dir(history.place.path("disk")).unwrap();
     history.run(history.store.clone());
     shell(&history.place, SLIPS[0]);

@@ -11,6 +11,7 @@ use sqlx::{Connection as _, PgConnection};
 use crate::orders::order;
 use crate::process::{FROM, Node, Place, TO, text, texts};
 use crate::server::{PASSWORD, Server};
+use crate::store_copies::list_earlier_store;
 
 pub(crate) const TARIFF: [&str; 2] = ["--tariff", "base=3.25,km=0.95,min=0.20,minimum=12.00,currency=EUR"];
 
@@ -52,23 +53,23 @@ pub(crate) fn earned(place: &Place) -> Result<usize, String> {
     if output.status.success() { Ok(1_200 * table.matches(",fare,").count()) } else { Err(refusal) }
 }
 
-fn driver(place: &Place, more: &[&str]) -> Node {
+pub(crate) fn driver(place: &Place, more: &[&str]) -> Node {
     place.driver(&[&TARIFF, more].concat())
 }
 
 /// A place whose driver has had one ride, and runs.
-fn after_a_ride(more: &[&str]) -> (Place, Node) {
+pub(crate) fn after_a_ride(more: &[&str]) -> (Place, Node) {
     let place = Place::new("stores");
     let node = driver(&place, more);
     finish(&place, &book(&place).0);
     (place, node)
 }
 
-fn is_open(place: &Place) -> bool {
+pub(crate) fn is_open(place: &Place) -> bool {
     place.newest(&place.home("driver"))["state"] == "en_route"
 }
 
-fn doctor(place: &Place) -> String {
+pub(crate) fn doctor(place: &Place) -> String {
     texts(&place.run(&["doctor", "--no-mdns"])).0
 }
 
@@ -145,7 +146,7 @@ fn a_start_waits_for_its_disk_and_creates_nothing() {
 }
 
 #[test]
-fn an_older_journal_gives_new_keys_and_no_sum_until_its_loss_is_accepted() {
+fn an_older_journal_is_refused_until_its_loss_is_accepted_and_then_gives_new_keys() {
     for slip in [
         "rm -r $D; cp -a copy $D",
         "rm $D/*-wal; cp -a copy/. $D",
@@ -161,17 +162,29 @@ fn an_older_journal_gives_new_keys_and_no_sum_until_its_loss_is_accepted() {
         node.kill();
         shell(&place, slip);
 
+        assert!(place.refused(1, &["driver", "--no-mdns"]).contains("store forget"), "{slip}");
+        place.json(0, &["store", "forget"]);
         let node = driver(&place, &[]);
         assert!(node.stderr().contains("takes new keys"), "{slip}: {}", node.stderr());
-        assert!(
-            earned(&place).unwrap_err().contains("store forget") && doctor(&place).contains("store forget")
-        );
-        assert_ne!(book(&place).2["counterparty"], ride["counterparty"]);
-        node.kill();
-        place.json(0, &["store", "forget"]);
-        let _node = driver(&place, &[]);
         assert_eq!(earned(&place), Ok(1_200), "{slip}");
+        assert_ne!(book(&place).2["counterparty"], ride["counterparty"]);
     }
+}
+
+#[test]
+fn the_newest_journal_can_be_put_back_after_an_older_one_was_refused() {
+    let place = Place::new("stores");
+    driver(&place, &[]).terminate();
+    shell(&place, "cp $D/hailmesh.db older.db");
+    let node = driver(&place, &[]);
+    let (rider, _node, ride) = book(&place);
+    rider.wait_state(&rider.home("rider"), ride["ride_id"].as_str().unwrap(), "en_route");
+    node.terminate();
+    shell(&place, "cp $D/hailmesh.db newest.db; cp older.db $D/hailmesh.db");
+    assert!(place.refused(1, &["driver", "--no-mdns"]).contains("Put the newest files back"));
+    shell(&place, "cp newest.db $D/hailmesh.db");
+    let _node = driver(&place, &[]);
+    assert!(is_open(&place));
 }
 
 #[test]
@@ -239,6 +252,7 @@ async fn a_node_whose_journal_another_has_taken_stops_signing() {
     let cut =
         "SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE application_name = 'hailmesh'";
     sqlx::raw_sql(cut).execute(&mut admin).await.unwrap();
+    place.json(0, &["store", "adopt", "--home", "copy"]);
     driver(&place, &["--home", "copy", "--store", &server.url]).terminate();
     node.signal(Signal::Continue);
     node.wait_line("another node has used it");
@@ -256,17 +270,18 @@ fn the_rides_in_an_earlier_store_are_taken_in() {
     let node = driver(&place, &[]);
     finish(&place, &book(&place).0);
     node.terminate();
-    let store = |address: String| json!({ "address": address, "marks": [], "keys": [] });
-    let copied = store(format!("sqlite:{}", text(&place.path("disk/a.db"))));
-    let record = json!({ "version": 1, "last": store("home".into()), "missing": [], "copied": [copied] });
-    fs::write(place.home("driver").join("stores.jsonl"), record.to_string()).unwrap();
+    list_earlier_store(&place, "disk/a.db");
 
     let node = driver(&place, &[]);
     assert!(earned(&place).is_err() && place.refused(1, &["erase", "--all"]).contains("store clear"));
     node.terminate();
     shell(&place, "mv away disk");
-    let _node = driver(&place, &[]);
+    let node = driver(&place, &[]);
     assert_eq!(earned(&place), Ok(2_400));
+    assert!(place.refused(1, &["erase", "--all"]).contains("store clear"));
+    node.terminate();
+    place.json(0, &["store", "clear"]);
+    let _node = driver(&place, &[]);
     place.json(0, &["erase", "--all"]);
     assert!(!has_name(&place, ""));
 }

@@ -26,7 +26,7 @@ pub(crate) fn unpack(place: &Place, release: &str, role: &str) -> String {
     text(&place.path(role))
 }
 
-fn files(home: &str) -> BTreeMap<PathBuf, Vec<u8>> {
+pub(crate) fn files(home: &str) -> BTreeMap<PathBuf, Vec<u8>> {
     let paths = fs::read_dir(home).expect("a folder").map(|entry| entry.expect("an entry").path());
     let read = |path: PathBuf| {
         if path.is_dir() {
@@ -72,9 +72,16 @@ fn opens_whole(release: &str) {
     let place = Place::new("fixture");
     for role in ["driver", "rider"] {
         let home = unpack(&place, release, role);
+        // Unpacking has moved the home, and a release that notices copies has left this mark.
+        let notices_copies = Path::new(&home).join("last-run").exists();
+        if notices_copies {
+            assert!(diagnosis(&place, &home).contains("store adopt"));
+            place.json(0, &["store", "adopt", "--home", &home]);
+        }
         let untouched = files(&home);
         let said = diagnosis(&place, &home);
-        assert!(said.starts_with("ok") && said.ends_with("the next start migrates it"), "{said}");
+        let is_outdated = said.ends_with("the next start migrates it");
+        assert!(said.starts_with("ok") && (is_outdated || notices_copies), "{said}");
         assert!(files(&home) == untouched, "doctor has changed the home");
 
         let node = place.node(&[role, "--home", &home]);

@@ -53,12 +53,15 @@ impl Fault {
         }
     }
 
-    /// Applies the fault to the home of a killed node.
+    /// Applies the fault to the home of a killed node, and removes the marks by which its next start would notice that.
     pub(crate) async fn strike(self, home: &Path) {
         match self {
-            Self::LastBatch => copy_journal(&home.join(BEFORE), home),
+            Self::LastBatch => {
+                copy_journal(&home.join(BEFORE), home);
+                std::fs::remove_file(home.join("last-run")).expect("the node has run");
+            }
             Self::Journal => {
-                for file in FILES.into_iter().chain(["start-mark", "host-mark"]) {
+                for file in FILES.into_iter().chain(["start-mark", "host-mark", "last-run", "stores.jsonl"]) {
                     std::fs::remove_file(home.join(file)).ok();
                 }
             }
@@ -67,6 +70,7 @@ impl Fault {
                 let sql = "DROP TRIGGER statements_stay; \
                            DELETE FROM statements WHERE own = 0 AND kind IN (18, 19, 37)";
                 run(home, sql).await;
+                std::fs::remove_file(home.join("last-run")).expect("the node has run");
             }
         }
     }

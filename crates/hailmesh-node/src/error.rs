@@ -63,7 +63,7 @@ pub enum StartError {
     /// The settings name another store than the one that has the home's journal. The text names the remedy.
     #[error("{0}")]
     OtherStore(String),
-    /// The home's journal is missing, or cannot be moved. The text names the remedy.
+    /// The home's journal is missing, may be a copy, or cannot be moved. The text names the remedy.
     #[error("{0}")]
     Journal(String),
     /// The records of the journal contradict each other.

@@ -48,7 +48,7 @@ pub enum HomeError {
 pub struct Losses {
     /// The period in which rides may be missing, in milliseconds since 1970.
     pub rides_in: Option<std::ops::Range<u64>>,
-    /// Whether an earlier store, which the node cannot reach, may still hold contact details.
+    /// Whether an earlier store may still hold contact details.
     pub has_earlier_store: bool,
 }
 

@@ -225,7 +225,9 @@ impl Node {
         let copy = self.home.with_extension("copy");
         if copy.exists() {
             std::fs::remove_dir_all(&self.home)?;
-            return files(&copy, &self.home);
+            files(&copy, &self.home)?;
+            // With this mark the node would notice the copy, and refuse to start.
+            return std::fs::remove_file(self.home.join("last-run"));
         }
         files(&self.home, &copy)
     }

@@ -5,9 +5,12 @@ use std::path::Path;
 use std::process::Command;
 
 use serde_json::{Value, json};
+use sqlx::ConnectOptions as _;
+use sqlx::sqlite::SqliteConnectOptions;
 
-use super::{Api, items, start, start_hotel, word};
+use super::{Api, LONG_FIXES, items, start, start_hotel, word};
 use crate::process::{Node, Place};
+use crate::store_moves::shell;
 
 const BACKEND: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/examples/fleet/backend.py");
 
@@ -42,6 +45,43 @@ async fn the_backend_serves_a_guest_with_a_real_fleet() {
     let (_fleet, api) = start(&place, &[]);
     let (_hotel, hotel) = start_hotel(&place, &api).await;
     serve_a_guest(&place, &api, &hotel, [40.759, -73.9845]).await;
+}
+
+#[tokio::test]
+async fn a_restored_fleet_does_not_know_how_a_ride_has_ended_and_the_backend_keeps_its_own_row() {
+    let place = Place::of_new_user("fleet-restored");
+    let (fleet, api) = start(&place, &LONG_FIXES);
+    let (_hotel, hotel) = start_hotel(&place, &api).await;
+    api.add_car("17").await;
+    api.locate(&["17"]).await;
+    hotel.order("1").await;
+    let ride = api.agreed(&hotel, "1").await;
+    assert_eq!(fleet.terminate(), Some(0));
+    shell(&place, "cp -a data/hailmesh/fleet backup");
+    let read_feed_until = |api: &Api, state: &str| {
+        let backend = spawn(&place, &[], &api.url, &place.home("fleet").join("api-token"), &json!({}));
+        backend.wait_stdout(|line| line.ends_with(state));
+        backend.kill();
+    };
+    let (fleet, api) = start(&place, &[]);
+    api.drive(&hotel, &ride).await;
+    read_feed_until(&api, "is completed");
+    assert_eq!(fleet.terminate(), Some(0));
+
+    shell(&place, "rm -r data/hailmesh/fleet; mv backup data/hailmesh/fleet");
+    place.json(0, &["store", "forget", "--role", "fleet"]);
+    let (fleet, api) = start(&place, &[]);
+    assert!(fleet.stderr().contains("cars/17 is not that of the last run"), "{}", fleet.stderr());
+    let entry = api.wait_item("feed", |entry| entry["state"] == "unknown").await;
+    assert!(entry["agreement"].is_string() && entry["signed"].is_null(), "{entry}");
+    let statement = api.call("GET statement").await;
+    let [row] = items(&statement) else { panic!("{statement}") };
+    assert!(row["state"] == "unknown" && row["total"].is_null() && row["tip"].is_null(), "{row}");
+    read_feed_until(&api, "is unknown");
+    let books = SqliteConnectOptions::new().filename(place.path("books.sqlite")).connect().await;
+    let rows = sqlx::query_as("SELECT state, signed FROM rides").fetch_all(&mut books.unwrap()).await;
+    let rows: Vec<(String, i64)> = rows.unwrap();
+    assert_eq!(rows, [("completed".to_owned(), 500)]);
 }
 
 async fn open_city(place: &Place, flags: &[&str]) -> (Node, [Api; 3]) {

@@ -45,10 +45,10 @@ async fn twelve_cars_share_eight_connections_through_a_crash_of_the_server_and_a
     let (home, standby) = (text(&place.home("fleet")), text(&place.path("standby")));
     assert!(Command::new("cp").args(["-a", &home, &standby]).status().unwrap().success());
     let on_standby = [&["--home", &standby, "fleet", "--tariff", TARIFF], &flags[..]].concat();
+    place.json(0, &["--home", &standby, "store", "adopt"]);
     let second = place.start(&on_standby);
     assert_eq!(second.ended(), Some(6), "{}", second.stderr());
     fleet.kill();
-    place.json(0, &["--home", &standby, "store", "adopt"]);
     let _standby = place.node(&on_standby);
     let api = Api::of_home(&place.path("standby"));
     api.drive(&hotel, &ride).await;

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use super::{Api, LONG_FIXES, items, start, start_hotel, word};
 use crate::coop::people::until;
 use crate::process::{Place, text, texts};
+use crate::upgrade::files;
 
 /// Waits until the fleet's feed holds each entry of these cars' own feeds once, and in order. Returns the feed.
 pub(super) async fn whole_feed(api: &Api, cars: &[&str]) -> Value {
@@ -146,11 +147,15 @@ async fn a_fleet_notices_a_copy_or_a_loss_of_its_journals_and_moves_as_a_whole()
     assert_eq!(fleet.terminate(), Some(0));
 
     copy_in_place();
+    let before = files(&home);
+    let refusal = place.refused(1, &["fleet", "--no-mdns"]);
+    assert!(refusal.contains("store adopt") && refusal.contains("store forget"), "{refusal}");
+    assert!(files(&home) == before, "the refused start has changed the home");
+    place.json(0, &["store", "forget", "--role", "fleet"]);
     let (fleet, api) = start(&place, &[]);
     assert_eq!(api.call(&go_on).await["has_gap"], true);
     assert_ne!(api.call("GET cars/a/node").await["key"], key);
     assert_eq!(whole_feed(&api, &["a"]).await["items"], feed["items"]);
-    api.refuses("GET statement", json!({}), 409, "store forget").await;
     assert_eq!(fleet.terminate(), Some(0));
 
     fs::remove_file(place.home("fleet").join("hailmesh.db")).unwrap();

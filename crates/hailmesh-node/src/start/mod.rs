@@ -316,10 +316,11 @@ impl Opening<'_> {
         let clock = clock.faulty(&journal.faults);
         let marks = Marks::compare(home, journal.store()).await?;
         let lost = marks.as_ref().is_some_and(|marks| marks.lost);
-        if lost {
+        if let Some(home) = home.filter(|_| lost) {
             tracing::warn!(
-                "the journal is not that of the last run (restored, copied, lost, or kept in memory): the \
-                 node replaces every shift and ride key (P11.8)"
+                "the journal of {} is not that of the last run (restored, copied, lost, or kept in memory), so \
+                 the node takes new keys and gives up its open rides (P11.8)",
+                home.dir().display()
             );
         }
         let new_host = home.map(Home::is_on_new_host).transpose()?.unwrap_or(false);

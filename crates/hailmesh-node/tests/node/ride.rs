@@ -239,7 +239,7 @@ async fn one_node_a_home() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_journal_put_back_gets_new_keys() {
+async fn a_journal_put_back_gets_new_keys_once_its_loss_is_accepted() {
     let dir = tempfile::tempdir().unwrap();
     let home = Home::open(dir.path().join("home")).unwrap();
     let (driver, task) = start_driver("test-copy", home.dir()).await;
@@ -252,6 +252,7 @@ async fn a_journal_put_back_gets_new_keys() {
     stop(driver, task).await;
 
     std::fs::write(home.store(), backup).unwrap();
+    home.forget_losses(&home.store_at("home").unwrap()).unwrap();
     let (driver, task) = start_driver("test-copy", home.dir()).await;
     let second = driver.status().await.unwrap().key.unwrap();
     assert_ne!(second, first, "P11.8: what was signed since the backup is not known");

@@ -27,12 +27,13 @@ pub(crate) enum StoreAction {
     ///
     /// Run it before the first start in the new place, and delete the original.
     Adopt,
-    /// Take in the rides of earlier stores that were out of reach, and delete those stores.
+    /// Delete the earlier stores of this data directory, after taking in their rides.
     ///
     /// Stop the node first. PGPASSWORD gives the password of a server.
     Clear,
-    /// Accept the loss of a journal, or of a part of it. Sums then leave out its rides, and its orders' keys call cars again.
+    /// Start from a copy, or accept the loss of a journal. Sums then leave out lost rides, and lost orders' keys call cars again.
     ///
-    /// Stop the node first. Its next start gives up only what it still cannot find.
+    /// Stop the node first. Its next start gives up only what it still cannot find. A copy also takes new keys, and gives
+    /// up its open orders and rides, whose ending is then unknown.
     Forget,
 }

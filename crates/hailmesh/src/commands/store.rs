@@ -90,7 +90,7 @@ async fn run_in(
         }
         StoreAction::Forget => {
             home.forget_losses(&named).map_err(refused)?;
-            out.remark("the next start gives up the rides and orders that it cannot find");
+            out.remark("the next start gives up the rides and orders that it cannot find, and in a copy the open ones");
             Ok(Exit::Ok)
         }
     }

@@ -1,13 +1,24 @@
 //! What a user can do about a home's store while its node is stopped.
 
-use hailmesh_store::{Archive, Error, Options, Store, StoreUrl};
+use hailmesh_store::{Archive, Error, FileId, Options, Store, StoreUrl};
 use hailmesh_types::PublicKey;
 
 use super::last_run::LastRun;
 use super::record::{Record, UsedStore};
-use super::{COPY_TEXT, GAP_REMEDY, Stores};
+use super::{GAP_REMEDY, GIVEN_UP_MARK, Stores};
 use crate::error::StartError;
 use crate::native::home::Home;
+
+/// Stands in `last-run` for the journal of a home that is declared a copy. No file has this id.
+const NO_FILE: FileId = FileId([0xff; 16]);
+
+/// Which earlier stores are deleted once their rides are taken in.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Deletion {
+    /// The home may be a copy, whose original still needs the stores outside it.
+    InHome,
+    Everywhere,
+}
 
 /// What a home knows of its store.
 #[derive(Debug, Clone)]
@@ -37,22 +48,32 @@ pub(super) fn earlier_notice(name: &str, error: Option<&Error>) -> String {
     )
 }
 
+pub(super) fn copied_notice(name: &str) -> String {
+    format!(
+        "this home has all rides of the earlier store {name}, which may still hold contact details: to delete it, \
+         stop the node and run `hailmesh store clear`"
+    )
+}
+
 impl Home {
     /// Reads the home's record of its store, and changes nothing. `named` is the store that the settings name.
+    ///
+    /// # Errors
+    /// When the record cannot be read, or the next start refuses the home as a copy.
     pub fn store_report(&self, named: &StoreUrl) -> Result<StoreReport, StartError> {
         let record = Record::read(self, named)?;
         let Some(last) = record.last.as_ref().filter(|_| record.is_current()) else {
             return Ok(StoreReport { store: None, warnings: Vec::new() });
         };
         let store = self.store_at(&last.address)?;
-        let is_there = self.file_of(&store).is_none_or(|file| file.exists());
-        let copy = (is_there && self.is_copy(&store, &record)?).then(|| {
-            format!("{COPY_TEXT}: the next start takes new keys and gives up open rides, unless you run that command")
-        });
+        self.check_files(&store, &record)?;
         let gap = (record.gap.is_some() || !record.missing_orders.is_empty()).then(|| GAP_REMEDY.to_owned());
-        let earlier = record.earlier.iter().map(|used| earlier_notice(&self.name_of(&used.address), None));
-        let losses = gap.into_iter().chain(earlier).filter(|_| !record.forgets_missing);
-        Ok(StoreReport { store: Some(store), warnings: copy.into_iter().chain(losses).collect() })
+        let earlier = record.earlier.iter().map(|used| {
+            let name = self.name_of(&used.address);
+            if used.is_copy { copied_notice(&name) } else { earlier_notice(&name, None) }
+        });
+        let warnings = gap.into_iter().chain(earlier).filter(|_| !record.forgets_missing).collect();
+        Ok(StoreReport { store: Some(store), warnings })
     }
 
     /// Declares that this home and its journal were moved here, and that no node runs on the originals.
@@ -65,10 +86,14 @@ impl Home {
         Ok(())
     }
 
-    /// Lets the next start give up what it cannot find: the journal, earlier stores, and lost rides and orders.
+    /// Lets the next start give up what it cannot find: the journal, earlier stores, and lost rides and orders. If the home
+    /// is a copy, or its journal is older, that start also gives up its keys and what is open under them.
     pub fn forget_losses(&self, named: &StoreUrl) -> Result<(), StartError> {
         let _lock = self.lock()?;
         let mut record = Record::read(self, named)?;
+        if let Some(last) = LastRun::read(self)?.filter(|last| last.is_copy) {
+            LastRun::write(self, Some(NO_FILE), last.statement)?;
+        }
         record.forgets_missing = true;
         Ok(record.write(self)?)
     }
@@ -84,11 +109,11 @@ impl Home {
         let stores = Stores { home: self, identity, options, named };
         let mut record = Record::read(self, named)?;
         let Some(own) = stores.verified_own(&mut record).await? else { return Ok(Vec::new()) };
-        stores.take_in_earlier(&own, &mut record).await
+        stores.take_in_earlier(&own, &mut record, Deletion::Everywhere).await
     }
 
     /// Moves the whole journal into an empty store, and deletes it from the present one. After a kill, the home has one of
-    /// the two, whole, and its next start deletes the other. `progress` is told the copied slots, and their number.
+    /// the two, whole, and a repetition deletes the other. `progress` is told the copied slots, and their number.
     pub async fn move_store(
         &self,
         [named, to]: [&StoreUrl; 2],
@@ -109,7 +134,7 @@ impl Home {
             return refusal("this home has no journal yet: start its node with --store");
         };
         let mut cleared = Stores { named: to, options: stores.options.clone(), ..stores }
-            .take_in_earlier(&from, &mut record)
+            .take_in_earlier(&from, &mut record, Deletion::Everywhere)
             .await?;
         if !is_moved {
             let (mut source, mut target) =
@@ -120,7 +145,7 @@ impl Home {
             copied?;
             let stores = Stores { named: &from, ..stores };
             cleared.retain(|store| store.outcome.is_ok());
-            cleared.extend(stores.take_in_earlier(to, &mut record).await?);
+            cleared.extend(stores.take_in_earlier(to, &mut record, Deletion::Everywhere).await?);
         }
         Ok(cleared)
     }
@@ -131,16 +156,17 @@ impl Stores<'_> {
     async fn verified_own(&self, record: &mut Record) -> Result<Option<StoreUrl>, StartError> {
         let Some(last) = &record.last else { return Ok(None) };
         let own = self.url_of(last)?;
+        self.home.check_files(&own, record)?;
         let store = match self.open(&own, false).await {
             Err(Error::Missing { .. }) => return Err(self.home.missing(&last.address)),
             opened => opened?,
         };
-        let fault = self.examine(&store, &own, record).await;
+        let doubt = self.examine(&store, &own, record).await;
         store.close().await;
-        if let Some(fault) = fault? {
-            return Err(StartError::Journal(format!(
-                "{fault}. Start its node once, then repeat this command"
-            )));
+        if let Some(doubt) = doubt? {
+            self.home.require_consent(doubt, record)?;
+            let remedy = "this home has yet to take new keys: start its node once, then repeat this command";
+            return Err(StartError::Journal(remedy.to_owned()));
         }
         record.earlier.retain(|used| !self.home.is_at(used, &own) || !used.is_copy && !used.marks.is_empty());
         Ok(Some(own))
@@ -181,6 +207,9 @@ impl Stores<'_> {
             record.write(home)?;
         }
         target.copy_from(source, progress).await?;
+        if *from == StoreUrl::Memory {
+            home.set_start_marks(&[GIVEN_UP_MARK])?;
+        }
         LastRun::write(
             home,
             None,
@@ -192,19 +221,30 @@ impl Stores<'_> {
         Ok(record.write(home)?)
     }
 
-    /// Adds the history of each earlier store to the home's own, and deletes the earlier one.
+    /// Adds the history of each earlier store to the home's own, and deletes the earlier one. Returns the stores that are
+    /// deleted, and those that have failed.
     pub(super) async fn take_in_earlier(
         &self,
         own: &StoreUrl,
         record: &mut Record,
+        deletion: Deletion,
     ) -> Result<Vec<ClearedStore>, StartError> {
         let mut cleared = Vec::new();
         for number in (0..record.earlier.len()).rev() {
-            let address = self.home.name_of(&record.earlier[number].address);
-            let outcome = match self.take_history(own, &record.earlier[number]).await {
+            let used = &record.earlier[number];
+            let stays = deletion == Deletion::InHome && !used.is_in_home();
+            if stays && used.is_copy && !record.forgets_missing {
+                continue;
+            }
+            let address = self.home.name_of(&used.address);
+            let outcome = match self.take_history(own, used).await {
                 Ok(Some(source)) => {
                     record.earlier[number].is_copy = true;
                     record.write(self.home)?;
+                    if stays {
+                        source.close().await;
+                        continue;
+                    }
                     source.delete().await
                 }
                 taken => taken.map(drop),

@@ -1,4 +1,5 @@
-//! A home has one store. A start refuses any other, and notices when its own is a copy or has lost writes (P11.8).
+//! A home has one store. A start refuses any other, and also its own if that may be a copy or has lost writes, until the
+//! user has said what has happened (P11.8).
 //!
 //! * `record`: the store's address, and what it is known to lack; `last_run`: what tells it from a copy.
 //! * `commands`: moves the journal, and takes in the further stores that a record of version 1 lists.
@@ -11,27 +12,35 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use hailmesh_market::journal::Record as JournalRecord;
 use hailmesh_store::orders::{ENDED_ORDERS_KEPT, OrderWrite};
 use hailmesh_store::{Error, FileId, Options, Store, StoreUrl};
 use hailmesh_types::{Hash, PublicKey};
 use serde_json::Value;
 
+use self::commands::Deletion;
 pub use self::commands::{ClearedStore, StoreReport};
 use self::last_run::{LastRun, Run};
 use self::record::{OWN_JOURNAL, Record, UsedStore};
 use super::home::{Home, ORDERS_FILE};
 use crate::clock::Clock;
 use crate::error::StartError;
-use crate::home_types::{ABSENT_MARK, Losses, agree};
+use crate::home_types::{ABSENT_MARK, Losses, MARK_BYTES, Mark, agree};
 
-/// For so long after its start a ride can still be corrected, and so can have changed in the part that is lost.
-const CHANGES_WITHIN_MS: u64 = 24 * 3_600_000;
+/// Stands in the home for the start mark once its keys are to be replaced. It agrees with no journal, so a start that is
+/// killed before it has replaced them leaves that to the next one.
+const GIVEN_UP_MARK: Mark = [0xff; MARK_BYTES];
 
-const COPY_TEXT: &str = "this home or its journal is a copy, or was moved without `hailmesh store adopt`";
-const OLDER_TEXT: &str = "the journal is older than the node's last run";
 const GAP_REMEDY: &str = "recent rides and orders may be missing, so their sums and keys are refused: use the \
                           newest journal, or stop the node and accept the loss with `hailmesh store forget`";
+
+/// Why the keys in a store may have signed more than the store holds.
+#[derive(Clone, Copy)]
+enum Doubt {
+    /// The files are not those of the last run.
+    Copy,
+    /// The journal and the home are not of the same run, or the journal lacks a write.
+    Older,
+}
 
 /// The stores of one home and identity. The orders of [`StoreUrl::Memory`] are in [`ORDERS_FILE`].
 struct Stores<'a> {
@@ -43,7 +52,7 @@ struct Stores<'a> {
 }
 
 impl Home {
-    /// Opens the home's one store. If that is a copy, the start marks disagree afterwards.
+    /// Opens the home's one store. If the user has declared that a copy, the start marks disagree afterwards.
     pub(crate) async fn open_store(
         &self,
         url: &StoreUrl,
@@ -52,6 +61,8 @@ impl Home {
     ) -> Result<(Store, Losses), StartError> {
         let stores = Stores { home: self, identity, options, named: url };
         let mut record = Record::read(self, url)?;
+        // Opening a store writes to it, and a copy of a home shares its server with the original.
+        self.check_files(url, &record)?;
         let (store, is_known) = stores.open_own(&record).await?;
         let begun = stores.begin_run(&store, is_known, &mut record).await;
         if begun.is_ok() && record.earlier.is_empty() {
@@ -59,13 +70,17 @@ impl Home {
         }
         store.close().await;
         let last_run = begun?;
-        for ClearedStore { address, outcome } in stores.take_in_earlier(url, &mut record).await? {
+        let taken = stores.take_in_earlier(url, &mut record, Deletion::InHome).await?;
+        for ClearedStore { address, outcome } in taken {
             match outcome {
                 Ok(()) => {
                     tracing::warn!("the earlier store {address} is deleted: this home's store has its rides")
                 }
                 Err(error) => tracing::warn!("{}", commands::earlier_notice(&address, Some(&error))),
             }
+        }
+        for used in record.earlier.iter().filter(|used| used.is_copy) {
+            tracing::warn!("{}", commands::copied_notice(&self.name_of(&used.address)));
         }
         if std::mem::take(&mut record.forgets_missing) {
             record.write(self)?;
@@ -97,6 +112,39 @@ impl Home {
             Some(last) => last.is_copy || last.journal.is_some_and(|id| Some(id) != self.file_id_of(url)),
             None => false,
         } && record.last.is_some())
+    }
+
+    /// Refuses a home whose files may be copies. A store that is missing, or is not the home's, has its own refusal.
+    fn check_files(&self, url: &StoreUrl, record: &Record) -> Result<(), StartError> {
+        let is_own = record.last.as_ref().is_some_and(|last| self.is_at(last, url));
+        if is_own && self.file_of(url).is_none_or(|file| file.exists()) && self.is_copy(url, record)? {
+            return self.require_consent(Doubt::Copy, record);
+        }
+        Ok(())
+    }
+
+    /// Refuses to give up keys and rides unless the user has run `store forget`, and has done so on these very files.
+    fn require_consent(&self, doubt: Doubt, record: &Record) -> Result<(), StartError> {
+        if record.forgets_missing && LastRun::read(self)?.is_none_or(|last| !last.is_copy) {
+            return Ok(());
+        }
+        let home = self.dir().display();
+        let choice = match doubt {
+            Doubt::Copy => format!(
+                "this home or its journal is a copy, or was moved. If it was moved, and its original has not run \
+                 since, run `hailmesh store adopt --home {home}`: the node then keeps its keys and its open rides. \
+                 If it is a copy or a restored backup,"
+            ),
+            Doubt::Older => {
+                "the journal is older than the node's last run, or the home is older than its journal. \
+                             Put the newest files back. If they are lost for good,"
+                    .to_owned()
+            }
+        };
+        Err(StartError::Journal(format!(
+            "{choice} run `hailmesh store forget --home {home}`: the node then takes new keys, gives up its open \
+             rides and orders, and leaves the rides that it lacks out of its sums"
+        )))
     }
 
     fn name_of(&self, address: &str) -> String {
@@ -214,13 +262,14 @@ impl Stores<'_> {
         store: &Store,
         url: &StoreUrl,
         record: &Record,
-    ) -> Result<Option<&'static str>, StartError> {
+    ) -> Result<Option<Doubt>, StartError> {
+        let marks = self.home.start_marks()?;
         let mut is_older =
-            *url != StoreUrl::Memory && !agree(store.start_mark().await?, &self.home.start_marks()?);
+            *url != StoreUrl::Memory && marks != [GIVEN_UP_MARK] && !agree(store.start_mark().await?, &marks);
         if let Some((slot, id)) = LastRun::read(self.home)?.and_then(|last| last.statement) {
             is_older |= store.lacks_statement(slot, id).await?;
         }
-        Ok(if is_older { Some(OLDER_TEXT) } else { self.home.is_copy(url, record)?.then_some(COPY_TEXT) })
+        Ok(if is_older { Some(Doubt::Older) } else { self.home.is_copy(url, record)?.then_some(Doubt::Copy) })
     }
 
     /// Notes what the store lacks, and makes it the home's. Returns the file `last-run`.
@@ -231,16 +280,20 @@ impl Stores<'_> {
         record: &mut Record,
     ) -> Result<std::fs::File, StartError> {
         let (home, url) = (self.home, self.named);
-        let fault = if is_known { self.examine(store, url, record).await? } else { None };
+        let doubt = if is_known { self.examine(store, url, record).await? } else { None };
+        if let Some(doubt) = doubt {
+            home.require_consent(doubt, record)?;
+        }
         let stored = store.order_keys().await?;
         let mut keys: BTreeSet<_> = stored.open.iter().chain(&stored.ended).copied().collect();
         let last = record.last.take();
         let mut writes = Vec::new();
         if record.forgets_missing {
             record.gap = None;
-            let outdated = std::mem::take(&mut record.missing_orders);
+            let missing = std::mem::take(&mut record.missing_orders);
+            // An order that is open in a copy may have had its car since.
             let outdated: Vec<_> =
-                stored.open.iter().filter(|key| outdated.contains(*key)).copied().collect();
+                stored.open.iter().filter(|key| doubt.is_some() || missing.contains(*key)).copied().collect();
             keys.retain(|key| !outdated.contains(key));
             writes.extend(outdated.into_iter().map(OrderWrite::Close));
         } else if let Some(last) = &last {
@@ -248,16 +301,10 @@ impl Stores<'_> {
             let is_full = stored.ended.len() as u64 >= ENDED_ORDERS_KEPT;
             record.missing_orders.extend(last.keys.difference(&keys).filter(|_| !is_full));
         }
-        if let Some(fault) = fault {
-            tracing::warn!("{fault}, so the node takes new keys and gives up its open rides");
-            // The start replaces the keys, and does so again if it is killed before that.
-            home.set_start_marks(&[])?;
-            record.missing_orders.extend(stored.open.iter().filter(|key| keys.contains(*key)));
-            let from = newest_ride_ms(store).await?.saturating_sub(CHANGES_WITHIN_MS);
-            record.gap = Some((
-                record.gap.map_or(from, |(known, _)| known.min(from)),
-                Clock::start().now().as_millis(),
-            ));
+        if doubt.is_some() || !agree(store.start_mark().await?, &home.start_marks()?) {
+            home.set_start_marks(&[GIVEN_UP_MARK])?;
+        }
+        if doubt.is_some() {
             writes.extend(with_new_feed_id(store).await?);
         }
         // A record that was removed may have named a gap.
@@ -265,7 +312,7 @@ impl Stores<'_> {
             record.gap = Some((0, Clock::start().now().as_millis()));
         }
         if record.gap.is_some() || !record.missing_orders.is_empty() {
-            tracing::warn!("{GAP_REMEDY}");
+            tracing::warn!("{}: {GAP_REMEDY}", home.dir().display());
         }
         // A move was killed just before its end, or a record of version 1 lists the home's own files.
         let interrupted = record
@@ -294,13 +341,6 @@ impl Stores<'_> {
         let run = Run::new(self.home, last_run, record.missing_orders.iter().copied().collect())?;
         Ok((store.with_witness(Arc::new(run)), record.losses()))
     }
-}
-
-/// When the newest ride of a journal began; zero without one.
-async fn newest_ride_ms(store: &Store) -> Result<u64, Error> {
-    let bound =
-        |record| if let JournalRecord::Bound(bound) = record { Some(bound.at.as_millis()) } else { None };
-    Ok(store.load().await?.into_iter().filter_map(bound).max().unwrap_or_default())
 }
 
 /// Gives the feed another id, because programs may have read entries under its present one that it lacks.

@@ -94,6 +94,11 @@ impl UsedStore {
     pub(super) fn at(address: String) -> Self {
         Self { address, ..Self::default() }
     }
+
+    /// Whether the store is a file of the home, so that a copy of the home has its own.
+    pub(super) fn is_in_home(&self) -> bool {
+        [OWN_JOURNAL, "memory"].contains(&self.address.as_str())
+    }
 }
 
 impl Record {

@@ -165,6 +165,24 @@ fn homes_of_5e4da11_open_whole() {
 }
 
 #[test]
+fn homes_of_a06f0cc_open_whole() {
+    opens_whole("a06f0cc");
+}
+
+#[test]
+fn a_copy_that_a06f0cc_has_started_gives_no_sum_until_its_loss_is_accepted() {
+    let place = Place::new("elsewhere");
+    unpack(&place, "a06f0cc", "accounts");
+    let home = ["--home", "accounts/copied"];
+    for (answer, code) in [("adopt", 1), ("forget", 0)] {
+        place.json(0, &[&home[..], &["store", answer]].concat());
+        let _node = place.driver(&home);
+        let said = place.refused(code, &[&home[..], &["statement", "--from", "2020-01-01"]].concat());
+        assert_eq!(said.contains("store forget"), code == 1, "{said}");
+    }
+}
+
+#[test]
 fn a_car_of_21a8b44_keeps_its_passenger_and_its_next_ride() {
     let place = Place::new("fixture");
     unpack(&place, "21a8b44", "next-ride");

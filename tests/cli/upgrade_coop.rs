@@ -66,23 +66,53 @@ fn the_co_op_of_5e4da11_opens_whole() {
     opens_whole("5e4da11");
 }
 
-fn opens_whole(release: &str) {
-    let mut place = Place::new("unused");
+#[test]
+#[cfg_attr(any(lacks = "faketime", lacks = "namespaces"), ignore = "needs faketime, user namespaces and ip")]
+fn the_co_op_of_a06f0cc_keeps_the_accounts_of_its_rides() {
+    let (mut place, expected) = unpack("a06f0cc", "accounts.tar.gz");
+    let _office = serve(&mut place, "office", &expected);
+    let booking = expected["coop"]["booking"].as_str().expect("an id");
+    place.json(0, &["--home", "office", "coop", "desk", "show", &booking[..8], "--receipt", "again"]);
+    assert_holds(&place.json(0, &["verify", "again"]), &expected["receipts"]["booking.receipt"], "booking");
+    for (home, role) in [("member", "driver"), ("caller", "rider"), ("car", "driver"), ("rider", "rider")] {
+        place.json(0, &["store", "adopt", "--home", home]);
+        let _node = start(&place, home, &[role, "--at", AT]);
+        let rides = expected["answers"][home].as_object().expect("answers").values();
+        for ride in rides.filter(|answer| answer["history"].is_array()) {
+            let id = ride["ride_id"].as_str().expect("an id");
+            assert_holds(&place.json(0, &["--home", home, "ride", "show", id]), ride, id);
+        }
+    }
+}
+
+/// Unpacks an archive, and returns its `expected.json`.
+fn unpack(release: &str, archive: &str) -> (Place, Value) {
+    let place = Place::new("unused");
     let mut tar = Command::new("tar");
-    tar.arg("-xpzf").arg(fixture(release, "coop.tar.gz")).args(["--no-same-owner", "--strip-components=1"]);
+    tar.arg("-xpzf").arg(fixture(release, archive)).args(["--no-same-owner", "--strip-components=1"]);
     assert!(tar.current_dir(place.path("")).status().expect("tar is there").success());
-    let expected: Value = read(&place, "expected.json");
+    let expected = read(&place, "expected.json");
+    (place, expected)
+}
+
+/// Starts an office. All further commands run in its network namespace, and with its clock.
+fn serve(place: &mut Place, home: &str, expected: &Value) -> Node {
     let stopped: jiff::Timestamp = expected["stopped_at"].as_str().expect("a time").parse().expect("a time");
     let offset = format!("FAKETIME={:+}", stopped.as_second() + 60 - jiff::Timestamp::now().as_second());
     let preload = format!("LD_PRELOAD={}", faketime());
     let clock = ["env", &preload, &offset, "FAKETIME_DONT_FAKE_MONOTONIC=1", "TZ=UTC"];
     let isolated = ["unshare", "-rn", "sh", "-c", "ip link set lo up && exec \"$0\" \"$@\""];
+    place.go_through(&[&isolated[..], &clock].concat());
+    let office = start(place, home, &["coop", "serve", "--web-bundle", &bundle(place)]);
+    let inside = ["nsenter", "--preserve-credentials", "-U", "-n", "-t", office.id()];
+    place.go_through(&[&inside[..], &clock].concat());
+    office
+}
 
+fn opens_whole(release: &str) {
+    let (mut place, expected) = unpack(release, "coop.tar.gz");
     for home in ["backup", "office"] {
-        place.go_through(&[&isolated[..], &clock].concat());
-        let office = start(&place, home, &["coop", "serve", "--web-bundle", &bundle(&place)]);
-        let inside = ["nsenter", "--preserve-credentials", "-U", "-n", "-t", office.id()];
-        place.go_through(&[&inside[..], &clock].concat());
+        let office = serve(&mut place, home, &expected);
         answers_as_released(&place, home, &expected);
         a_newcomer_gets_map_and_revocations(&place, &format!("new-at-{home}"), &expected);
         if home == "office" {

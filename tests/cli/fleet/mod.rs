@@ -4,6 +4,7 @@ mod backend;
 mod cars;
 mod hosts;
 mod restarts;
+mod upgrade;
 
 use std::path::Path;
 

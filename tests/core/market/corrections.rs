@@ -229,6 +229,16 @@ fn an_answer_reaches_a_driver_who_has_a_new_key_without_a_relay() {
 }
 
 #[test]
+fn a_total_of_nothing_for_a_ride_that_took_place_is_questioned() {
+    let (mut pair, total) = Pair::signed_with_toll();
+    let free = |ride| Action::Correct(ride, Correction::new(cents(0)).with_extras(cents(0)).took_place(true));
+    let question = Refusal::SumUnusual { sum: usd(0), expected: usd(total) };
+    assert_eq!(pair.drive(free), Err(question.clone()));
+    assert_eq!(pair.ride(free), Err(question));
+    pair.drive(|ride| free(ride).confirmed()).unwrap();
+}
+
+#[test]
 fn a_driver_corrects_a_payment_takes_it_back_and_records_it_again() {
     let (mut pair, total) = Pair::signed_with_toll();
     let paid = |sum| move |ride| NoteCommand::Paid(ride, cents(sum), PaymentMethod::Cash).into();

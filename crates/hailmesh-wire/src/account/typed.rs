@@ -29,7 +29,8 @@ pub enum TypedSum {
 }
 
 impl RideAccount {
-    /// The typed sum and the expected one, if the user should be asked again. A zero is never questioned.
+    /// The typed sum and the expected one, if the user should be asked again. A zero is questioned only as the total of a
+    /// ride that took place.
     #[must_use]
     pub fn question(&self, typed: TypedSum) -> Option<[Money; 2]> {
         let present = self.price().map_or(self.stated.fare, |(price, _)| price).amount;
@@ -58,7 +59,8 @@ impl RideAccount {
             sum.minor() <= expected.minor() * UNUSUAL_FACTOR
                 && sum.minor() * UNUSUAL_FACTOR >= expected.minor()
         };
-        let first = *expected.first().filter(|_| sum > Amount::ZERO && !expected.iter().any(is_near))?;
+        let is_questioned = sum > Amount::ZERO || matches!(typed, TypedSum::Correction(_));
+        let first = *expected.first().filter(|_| is_questioned && !expected.iter().any(is_near))?;
         Some([sum, first].map(|sum| self.money(sum)))
     }
 

@@ -1,8 +1,8 @@
 //! Converts fares and corrections to JSON.
 
-use hailmesh_node::market::{Corrections, Fare, OtherCar, PossibleAction};
+use hailmesh_node::market::{Corrections, Fare, OtherCar, PossibleAction, RideView};
 use hailmesh_node::wire::RideEnding;
-use hailmesh_types::Currency;
+use hailmesh_types::{Currency, Role};
 
 use super::account::account_json;
 use super::values::{money, sum_json, vehicle};
@@ -20,18 +20,28 @@ pub(crate) fn action_names(actions: &[PossibleAction]) -> Vec<String> {
     actions.iter().map(|action| action.name().to_owned()).collect()
 }
 
-/// The corrections of a ride whose agreement has this currency.
-pub(crate) fn correction_json(corrections: &Corrections, currency: Option<Currency>) -> CorrectionJson {
-    let ending_json = |ending: Option<RideEnding>| {
+/// The corrections of a ride's own car. The other side of a booked ride's driver is the co-op's desk.
+pub(crate) fn ride_correction_json(ride: &RideView) -> CorrectionJson {
+    let is_with_desk = ride.role == Role::Driver && ride.details.pickup_at.is_some();
+    correction_json(&ride.details.corrections, ride.fare.map(|(_, currency)| currency), is_with_desk)
+}
+
+/// The corrections of an agreement with this currency.
+fn correction_json(
+    corrections: &Corrections,
+    currency: Option<Currency>,
+    is_with_desk: bool,
+) -> CorrectionJson {
+    let ending_json = |ending: Option<RideEnding>, by_coop| {
         let (ending, currency) = ending.zip(currency)?;
         let [total, extras] = [ending.total, ending.extras].map(|amount| money(amount, currency));
-        Some(EndingJson { took_place: ending.took_place, total, extras, by_coop: false })
+        Some(EndingJson { took_place: ending.took_place, total, extras, by_coop })
     };
     CorrectionJson {
-        signed: ending_json(corrections.signed),
-        asked: ending_json(corrections.asked),
-        proposed: ending_json(corrections.proposed),
-        declined: ending_json(corrections.declined),
+        signed: ending_json(corrections.signed, is_with_desk),
+        asked: ending_json(corrections.asked, is_with_desk),
+        proposed: ending_json(corrections.proposed, false),
+        declined: ending_json(corrections.declined, false),
         before: corrections.before.map(sum_json),
     }
 }
@@ -47,7 +57,7 @@ pub(crate) fn other_car_json(car: &OtherCar, reveal: bool) -> OtherCarJson {
         price: price_json(&car.fare),
         paid: car.account.paid().map(sum_json),
         account: Some(account_json(&car.account)),
-        correction: correction_json(&car.corrections, Some(car.account.currency())),
+        correction: correction_json(&car.corrections, Some(car.account.currency()), false),
         actions: action_names(&car.actions),
     }
 }

@@ -12,7 +12,7 @@ use hailmesh_node::{NodeStatus, PeerInfo, Problem, QuoteAnswer, SearchAnswer, Se
 use hailmesh_types::{Amount, Cell, Currency, GeoPoint, Place, Private, Tariff, Timestamp};
 
 use super::account::{account_json, known_balance_json};
-use super::price::{action_names, correction_json, other_car_json, price_json};
+use super::price::{action_names, other_car_json, price_json, ride_correction_json};
 use super::trip::Trip;
 pub(crate) use super::values::{money, sum_json, time, vehicle};
 use crate::json::next::next_step;
@@ -337,7 +337,7 @@ impl RideJson {
             price: details.fare.as_ref().map(price_json),
             account: ride.account.as_ref().map(account_json),
             corrected: ride.account.as_ref().is_some_and(|account| account.is_corrected),
-            correction_asked: correction_json(&details.corrections, currency).asked,
+            correction_asked: ride_correction_json(ride).asked,
             estimate: details.estimate.map(|sum| money(sum.amount, sum.currency)),
             settle_ms: ride.settle_ms,
             asked: ride.asked,
@@ -437,7 +437,7 @@ pub(crate) fn details_json(ride: &RideView, trip: Trip, reveal: bool) -> RideDet
         metered_fare: details.metered_fare.map(sum),
         overdue_at: details.overdue_at.map(time),
         actions: action_names(&details.actions),
-        correction: correction_json(&details.corrections, ride.fare.map(|(_, currency)| currency)),
+        correction: ride_correction_json(ride),
         other_cars: details.other_cars.iter().map(|car| other_car_json(car, reveal)).collect(),
         overdue: details.is_overdue,
         on_riders_word: details.is_on_riders_word,

@@ -55,7 +55,8 @@ pub struct EndingJson {
     pub total: Money,
     /// The part of the total that is for tolls and other additions.
     pub extras: Money,
-    /// In a booked ride: whether a clerk of the co-op has said this in the passenger's place.
+    /// In a booked ride: whether the co-op has said this in the passenger's place. A rider sees it for a clerk's word,
+    /// and a driver for all that the desk has signed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub by_coop: bool,
 }

@@ -4,6 +4,7 @@ import { agreeToSum, declineCorrection } from "../actions/record.js";
 import { money } from "../money.js";
 import { isListed, isOpen } from "../ride-states.js";
 import { t } from "../say.js";
+import { isDriver } from "../store.js";
 import { h } from "../view.js";
 import { priceOf } from "./price.js";
 
@@ -44,6 +45,7 @@ export function correctionPanel(ride, subject, disabled) {
 
 /** @type {(ride: RideJson, ending: EndingJson, isAsked: boolean) => string} */
 function titleOf({ role }, { by_coop: isByCoop }, isAsked) {
+  if (isByCoop && role === "driver") return t("The co-op corrects this ride for the passenger");
   if (isByCoop) return isAsked ? t("The co-op corrects this ride") : t("The co-op's correction waits for the driver");
   if (!isAsked) return t("Your correction waits for an answer");
   return role === "rider" ? t("The driver corrects this ride") : t("The rider corrects this ride");
@@ -95,7 +97,7 @@ export function correctionNote(details) {
   if (proposed || asked) return null;
   const price = declined && money(declined.total);
   const sentences = [
-    signed?.by_coop && t("The co-op has corrected this ride."),
+    !isDriver() && signed?.by_coop && t("The co-op has corrected this ride."),
     price &&
       (declined.by_coop
         ? t("The co-op's correction to {price} was declined.", { price })

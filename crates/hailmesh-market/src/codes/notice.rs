@@ -156,21 +156,21 @@ messages! {
         ),
         EstimateKept { ride: String, sum: Money } = "estimate_kept" =>
             format!("{ride}: the driver has declined the change; the fare stays about {sum}, by the taximeter"),
-        CorrectionAsked { ride: String, by: Role, sum: Money } = "correction_asked" => format!(
+        CorrectionAsked { ride: String, by: &'static str, sum: Money } = "correction_asked" => format!(
             "{ride}: the {} says that the ride took place and costs {sum}: accept or decline this correction",
-            by.name()
+            party(by)
         ),
-        NoRideAsked { ride: String, by: Role, sum: Money } = "no_ride_asked" => format!(
+        NoRideAsked { ride: String, by: &'static str, sum: Money } = "no_ride_asked" => format!(
             "{ride}: the {} says that the ride did not take place, and that {sum} is owed: accept or decline this \
              correction",
-            by.name()
+            party(by)
         ),
         Corrected { ride: String, sum: Money } = "corrected" =>
             format!("{ride}: both sides have signed a correction; the total is now {sum}"),
-        CorrectionDeclined { ride: String, by: Role, sum: Money } = "correction_declined" =>
-            format!("{ride}: the {} has declined your correction to {sum}", by.name()),
-        CorrectionWithdrawn { ride: String, by: Role, sum: Money } = "correction_withdrawn" =>
-            format!("{ride}: the {} has withdrawn the correction to {sum}", by.name()),
+        CorrectionDeclined { ride: String, by: &'static str, sum: Money } = "correction_declined" =>
+            format!("{ride}: the {} has declined your correction to {sum}", party(by)),
+        CorrectionWithdrawn { ride: String, by: &'static str, sum: Money } = "correction_withdrawn" =>
+            format!("{ride}: the {} has withdrawn the correction to {sum}", party(by)),
         SumMissing { ride: String } = "sum_missing" => format!(
             "{ride}: the ride has ended before your bill: state what it costs with `hailmesh ride correct {ride} --total SUM`"
         ),
@@ -185,6 +185,11 @@ messages! {
              {plate}, say so with `hailmesh ride confirm-boarding`"
         ),
     }
+}
+
+/// The other side of a correction in words: `rider`, `driver`, or `coop` for the desk of a booked ride.
+fn party(by: &str) -> &str {
+    if by == "coop" { "co-op" } else { by }
 }
 
 fn distances(dist_m: u32, stated_m: u32) -> String {

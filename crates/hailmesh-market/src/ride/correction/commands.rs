@@ -7,6 +7,7 @@ use super::Correction;
 use crate::codes::{Notice, Refusal};
 use crate::context::Context;
 use crate::journal::SlotRef;
+use crate::matching::desk_pickup_at;
 use crate::ride::possible::PossibleAction;
 use crate::ride::{Agreement, Rides, RidesMut};
 
@@ -167,22 +168,25 @@ impl Rides {
     ) {
         let Some(agreement) = self.agreements.get(&slot) else { return };
         let ride = agreement.bound.request.spoken();
-        let by = agreement.other_role();
+        let other = agreement.other_role();
+        // The desk signs for its clerks and for the passenger, and the driver cannot tell which of them has acted.
+        let is_desk = other == Role::Rider && desk_pickup_at(agreement.request.body()).is_some();
+        let by = if is_desk { "coop" } else { other.name() };
         let proposal = Some((note.number, note.ending));
         let sum = agreement.money(note.ending.total);
         let notice =
             if let Some(ending) = agreement.corrected_ending().filter(|ending| Some(*ending) != before) {
                 Notice::Corrected { ride, sum: agreement.money(ending.total) }
-            } else if agreement.money.corrections.open(by) == proposal && note.ending.took_place {
+            } else if agreement.money.corrections.open(other) == proposal && note.ending.took_place {
                 Notice::CorrectionAsked { ride, by, sum }
-            } else if agreement.money.corrections.open(by) == proposal {
+            } else if agreement.money.corrections.open(other) == proposal {
                 Notice::NoRideAsked { ride, by, sum }
             } else if note.step == CorrectionStep::Declines
                 && agreement.money.corrections.standing(agreement.role()) == proposal
             {
                 Notice::CorrectionDeclined { ride, by, sum }
             } else if note.step == CorrectionStep::Declines
-                && agreement.money.corrections.last(by) == proposal
+                && agreement.money.corrections.last(other) == proposal
                 && agreement.money.corrections.signed() != proposal
             {
                 Notice::CorrectionWithdrawn { ride, by, sum }

@@ -2,6 +2,7 @@
 import { isUnsettled, marksOf, readBoard } from "../actions/desk.js";
 import { districtOrStreetAt } from "../actions/town.js";
 import { now } from "../backend.js";
+import { metres } from "../distance.js";
 import { translate } from "../language.js";
 import { heading } from "../parts.js";
 import { stopCount } from "../ride/stops.js";
@@ -37,15 +38,26 @@ export function promiseStanding({ state: stage, online_by: by }) {
   );
 }
 
-/** @param {WaypointJson} area */
-function areaName(area) {
-  const name = area.label || districtOrStreetAt(area);
-  return name ? t("near {name}", { name }) : "…";
+/**
+ * Where a booking goes, as far as the map names its areas.
+ * @param {WaypointJson} from
+ * @param {WaypointJson} to
+ */
+function areaNames(from, to) {
+  const [start, end] = [from, to].map(area => area.label || districtOrStreetAt(area));
+  if (start && end) return t("From {from} to {to}", { from: near(start), to: near(end) });
+  const pickup = start
+    ? t("Pickup near {name}", { name: start })
+    : state.from && t("Pickup about {way} from you", { way: way(metres(state.from, from)) });
+  return [pickup, end && t("Destination near {name}", { name: end })].filter(Boolean).join(" · ");
 }
+
+/** @param {string} name */
+const near = name => t("near {name}", { name });
 
 /** @param {OpenBookingJson} booking */
 export const bookingLines = ({ from, to, stops, seats, dist_m: dist, period, ride_time_ms: time }) => [
-  t("From {from} to {to}", { from: areaName(from), to: areaName(to) }),
+  areaNames(from, to),
   [
     t("{way} · about {time}", { way: way(dist), time: span(time) }),
     stops > 0 && stopCount(stops),
@@ -62,7 +74,7 @@ const isLost = promise => !isUnsettled(promise) && !["kept", "withdrawn"].includ
 /** @param {PromiseJson} promise */
 const promiseRow = promise =>
   bookingRow(promise, {
-    lines: bookingLines(promise).slice(0, 1),
+    lines: bookingLines(promise).filter(Boolean).slice(0, 1),
     status: promiseStanding(promise)[0],
     isWarning: !["promised", "kept", "withdrawn"].includes(promise.state),
     price: priceFigure(promise),

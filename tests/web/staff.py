@@ -120,6 +120,7 @@ def in_every_language(clerk, code_of_application):
     for code, (warning, detail, actor) in TRANSLATED.items():
         words = json.loads((STAFF / f"words/{code}.json").read_text())
         page.get_by_role("combobox").select_option(code)
+        clerk.press(f"^{words['Enrol']}")
         page.get_by_label(words["Code on the driver's phone"]).fill(code_of_application)
         clerk.reads(rf"{warning} \d+, .*The phone is lost")
         look_for_english(clerk, f"{code}-approve", words)
@@ -135,6 +136,7 @@ def in_every_language(clerk, code_of_application):
     page.reload()
     expect(page.locator("html")).to_have_attribute("lang", code)
     page.get_by_role("combobox").select_option("")
+    clerk.press("^Enrol")
     page.get_by_label("Code on the driver's phone").fill(code_of_application)
 
 

@@ -107,7 +107,7 @@ function showSignIn(why) {
 /** Takes a sign-in link out of the address bar, and shows the page that it or the browser's session allows. */
 async function begin() {
   const link = location.hash;
-  history.replaceState(null, "", location.pathname);
+  history.replaceState(history.state, "", location.pathname);
   const failure = link ? await signIn(link).then(() => "", sentence) : "";
   // A clerk who opens a used link again is still signed in.
   await refresh();

@@ -77,6 +77,8 @@ export function signedInPage({ refresh, signOut, redraw }) {
   function choose(chosen) {
     report.textContent = "";
     actWarnings.replaceChildren();
+    // The entry of the browser's history outlasts a reload.
+    history.replaceState({ tab: tabs.findIndex(({ screen }) => screen === chosen) }, "");
     for (const { screen, handle } of tabs) {
       screen.element.hidden = screen !== chosen;
       if (screen === chosen) handle.setAttribute("aria-current", "page");
@@ -84,7 +86,7 @@ export function signedInPage({ refresh, signOut, redraw }) {
     }
   }
 
-  choose(tabs[0].screen);
+  choose((tabs[history.state?.tab] ?? tabs[0]).screen);
   const poster = el("a", { class: "button quiet", href: "/poster", target: "_blank" }, t("Poster"));
   const head = el("header", {}, who, poster, action(t("Sign out"), "quiet", leaving, signOut), name);
   const screens = el("main", {}, ...tabs.map(({ screen }) => screen.element));

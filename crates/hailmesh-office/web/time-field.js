@@ -20,7 +20,10 @@ export function timeField(booked) {
     day.append(el("option", { value: written(wall)[0] }, wallDay(wall)));
   }
   if (booked) [day.value, input.value] = written(wallClock(booked));
-  const text = () => `${input.value.startsWith("+") ? "" : day.value} ${input.value}`.trim();
+  const isDelay = () => input.value.trim().startsWith("+");
+  const text = () => `${isDelay() ? "" : day.value} ${input.value}`.trim();
+  /** Whether the chosen day is today, or that of an instant. @param {number} at */
+  const fitsDay = at => ["", written(wallClock(now()))[0], written(wallClock(at))[0]].includes(day.value);
   const first = text();
 
   return {
@@ -42,6 +45,8 @@ export function timeField(booked) {
       }
       if (instants.length === 0) throw new Error(t("The clocks go forward that day, and skip this time."));
       if (instants.length > 1 && !repeat.value) throw new Error(t("The clocks go back, so this time comes twice."));
+      if (isDelay() && !fitsDay(instants[0]))
+        throw new Error(t("Minutes count from now. For another day, type a time such as 5:30."));
       return instants[Number(repeat.value)];
     },
   };

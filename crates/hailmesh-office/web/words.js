@@ -80,7 +80,16 @@ export function money({ amount, currency }) {
  */
 export function minorUnits(text, currency) {
   const digits = CURRENCIES[currency] ?? 2;
-  const [, units, decimals = ""] = /^(\d{1,12})(?:[.,](\d+))?$/.exec(text.trim()) ?? [];
-  if (units === undefined || decimals.length > digits) throw new Error(t("Type a sum without grouping its digits."));
-  return Number(units + decimals.padEnd(digits, "0"));
+  const sum = text.trim();
+  const [, units, decimals = ""] = /^(\d{1,12})(?:[.,](\d+))?$/.exec(sum) ?? [];
+  if (units !== undefined && decimals.length <= digits) return Number(units + decimals.padEnd(digits, "0"));
+  if (/^[-−]\s*\d/.test(sum)) throw new Error(t("A sum cannot be negative."));
+  if (/^\d{1,3}(?:[.,'\s]\d{2,3})*[.,'\s]\d{3}(?:[.,]\d+)?$/.test(sum))
+    throw new Error(t("Type a sum without grouping its digits."));
+  const example = (18.5).toLocaleString(language.moneyLocale, {
+    minimumFractionDigits: digits,
+    maximumFractionDigits: digits,
+    numberingSystem: "latn",
+  });
+  throw new Error(t("Type only the number, such as {example}.", { example }));
 }

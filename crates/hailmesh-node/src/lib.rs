@@ -62,6 +62,8 @@ pub use events::{EVENTS_KEPT, NodeEvent, NodeUpdate, UpdateStream};
 pub use hailmesh_market as market;
 pub use hailmesh_net::{Multiaddr, PeerId, PeerInfo, peer_id};
 pub use hailmesh_roads as roads;
+#[cfg(not(target_family = "wasm"))]
+pub use hailmesh_store::FileId;
 pub use hailmesh_store::{Store, orders};
 pub use hailmesh_wire as wire;
 pub use handle::NodeHandle;

@@ -187,7 +187,7 @@ async fn copy_store(from: &Home, copy: &Path) -> Result<()> {
     let copied = sqlx::query("VACUUM INTO ?").bind(name).execute(&mut store).await;
     let _closed = store.close().await;
     copied.map_err(|error| OfficeError::Machine(format!("the store cannot be copied to {name}: {error}")))?;
-    crate::store::mark_as_copy(copy).await
+    crate::store::mark_as_copy(copy, Some(now())).await
 }
 
 fn copy(source: &Path, target: &Path, recipient: Option<&BackupRecipient>) -> Result<()> {

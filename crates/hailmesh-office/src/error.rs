@@ -38,6 +38,22 @@ pub enum OfficeError {
     /// A later release has migrated the store.
     #[error("{} was written by a newer release of Hailmesh: run that release, or restore a backup", .0.display())]
     Newer(PathBuf),
+    /// The files in this home are not those that the office has last changed.
+    #[error(
+        "this office is a copy, or was moved, so it may lack later bookings and revocations. If it was moved, and its \
+         original has not run since, run `hailmesh store adopt --home {home}`. If it is a restored copy, run \
+         `hailmesh store forget --home {home}`: it then goes on as after the restore of a backup",
+        home = .0.display()
+    )]
+    Copied(PathBuf),
+    /// The store in this home lacks changes that the office has made.
+    #[error(
+        "office.sqlite is older than the office's last change, so it lacks later bookings or revocations. Put the newest \
+         file back. If that is lost for good, run `hailmesh store forget --home {}`: the office then goes on as after the \
+         restore of a backup",
+        .0.display()
+    )]
+    Older(PathBuf),
     /// A file, the store or the system has failed.
     #[error("{0}")]
     Machine(String),

@@ -12,6 +12,7 @@ use sqlx::{ConnectOptions as _, Connection as _, Row as _};
 
 use crate::bookings::{self, BookingCounts};
 use crate::error::{OfficeError, Result};
+use crate::last_change::ChangeCount;
 use crate::time::shown;
 use crate::{DRAFT_FILE, Draft, STORE_FILE};
 
@@ -36,7 +37,7 @@ impl Inspection {
     /// Reads every page of the store in a home.
     ///
     /// # Errors
-    /// When it is missing, damaged, open to other users, or of a newer release.
+    /// When it is missing, damaged, open to other users, of a newer release, or may be a copy or an older state.
     pub async fn of(dir: &Path) -> Result<Self> {
         let path = dir.join(STORE_FILE);
         check_private(&path)?;
@@ -52,6 +53,7 @@ impl Inspection {
         if hailmesh_migrations::OFFICE.iter().all(|(known, ..)| *known < version) {
             return Err(OfficeError::Newer(path));
         }
+        ChangeCount::at_rest(dir).await?.check(dir)?;
         let sealed: Sealed<Profile> =
             serde_json::from_str(row.try_get("profile")?).map_err(OfficeError::damaged)?;
         let profile = sealed.accept(&sealed.signer, None).map_err(OfficeError::damaged)?;

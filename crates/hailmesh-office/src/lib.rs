@@ -18,6 +18,7 @@ mod draft;
 mod erasure;
 mod error;
 mod health;
+mod last_change;
 mod lists;
 mod map;
 mod members;
@@ -63,5 +64,5 @@ pub use time_zone::{read_time_zone, time_zone_data_version};
 pub use warnings::Warning;
 pub use {
     bookings::BookingCounts,
-    desk::{ACTOR_HEADER, ClerkAction, ClerkBooking, DeskService, PickupTime, TimeReading},
+    desk::{ACTOR_HEADER, ClerkAction, ClerkBooking, DESK_FOLDER, DeskService, PickupTime, TimeReading},
 };

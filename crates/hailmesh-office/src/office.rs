@@ -14,6 +14,7 @@ use sqlx::SqlitePool;
 
 use crate::draft::{DRAFT_FILE, Draft};
 use crate::error::{OfficeError, Result};
+use crate::last_change::{self, ChangeCount};
 use crate::messages::{Action, AuditDetail};
 use crate::store::{self, OfficeTransaction, STORE_FILE};
 use crate::{prices, random, time_zone};
@@ -67,6 +68,7 @@ impl Office {
                 taken.display()
             ))));
         }
+        last_change::remove(home.dir());
         write_private(&store_path, &[], Existing::Keep).map_err(OfficeError::io(&store_path))?;
         let fill = async {
             let pool = store::connect(&store_path).await?;
@@ -79,6 +81,7 @@ impl Office {
             let office = Self::of(home.dir(), pool).await?;
             write_private(&draft_path, draft.to_toml(&zone).as_bytes(), Existing::Keep)
                 .map_err(OfficeError::io(&draft_path))?;
+            office.begin_counting().await;
             Ok(office)
         };
         fill.await.inspect_err(|_: &OfficeError| {
@@ -89,18 +92,30 @@ impl Office {
     /// Opens the office in a home.
     ///
     /// # Errors
-    /// When there is none, other users can read its store, or a newer release has migrated it.
+    /// When there is none, other users can read its store, a newer release has migrated it, or it may be a copy or
+    /// an older state of itself.
     pub async fn open(dir: impl AsRef<Path>) -> Result<Self> {
         let (dir, path) = (dir.as_ref(), dir.as_ref().join(STORE_FILE));
         if !path.try_exists().map_err(OfficeError::io(&path))? {
             return Err(OfficeError::Missing(dir.to_owned()));
         }
-        Self::of(dir, store::connect(&path).await?).await
+        let count = ChangeCount::at_rest(dir).await?;
+        count.check(dir)?;
+        let office = Self::of(dir, store::connect(&path).await?).await?;
+        if !count.has_begun() {
+            office.begin_counting().await;
+        }
+        Ok(office)
+    }
+
+    /// On a full disk, the count begins with the first change instead.
+    async fn begin_counting(&self) {
+        let _unless_the_disk_is_full = async { self.begin_write().await?.commit_change().await }.await;
     }
 
     async fn of(dir: &Path, pool: SqlitePool) -> Result<Self> {
         let actor = Arc::from("program");
-        let tx = OfficeTransaction::of(pool.begin().await?, Arc::clone(&actor)).await?;
+        let tx = OfficeTransaction::of(pool.begin().await?, dir, Arc::clone(&actor)).await?;
         let (root, latest) =
             (tx.sealed.signer, Arc::new(Mutex::new((tx.profile.clone(), tx.sealed.clone()))));
         tx.commit().await?;
@@ -227,7 +242,9 @@ impl Office {
     }
 
     async fn begin_with(&self, begin: &'static str) -> Result<OfficeTransaction> {
-        let tx = OfficeTransaction::of(self.pool.begin_with(begin).await?, Arc::clone(&self.actor)).await?;
+        let tx =
+            OfficeTransaction::of(self.pool.begin_with(begin).await?, &self.dir, Arc::clone(&self.actor))
+                .await?;
         self.remember(&tx.profile, &tx.sealed);
         Ok(tx)
     }

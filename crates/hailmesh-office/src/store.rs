@@ -1,13 +1,14 @@
 //! The SQLite file, and a transaction on it.
 
 use std::borrow::Cow;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use hailmesh_coop::{Application, Issuer, Profile, Sealed};
 use hailmesh_node::home::check_private;
+use hailmesh_types::Timestamp;
 use hailmesh_wire::SigningKey;
 use serde::Serialize;
 use sqlx::migrate::{MigrateError, Migration, MigrationType, Migrator};
@@ -15,6 +16,7 @@ use sqlx::sqlite::{SqliteConnectOptions, SqlitePoolOptions, SqliteRow, SqliteSyn
 use sqlx::{ConnectOptions as _, Row as _, SqlSafeStr as _, Sqlite, SqlitePool, Transaction};
 
 use crate::error::{OfficeError, Result};
+use crate::last_change::{self, ChangeCount};
 use crate::time::{column, now};
 
 /// Name of the store in the home.
@@ -52,12 +54,14 @@ pub(crate) async fn connect(path: &Path) -> Result<SqlitePool> {
 }
 
 /// Marks the store of a backup, which then knows that it lacks all that follows. It keeps no session, since a restore
-/// would bring back those that were ended meanwhile.
-pub(crate) async fn mark_as_copy(path: &Path) -> Result<()> {
+/// would bring back those that were ended meanwhile. A copy of unknown age is dated by its last audit entry.
+pub(crate) async fn mark_as_copy(path: &Path, copied_at: Option<Timestamp>) -> Result<()> {
     let pool = connect(path).await?;
     let mut sql = pool.begin().await?;
-    let mark = sqlx::query("UPDATE office SET copied_at = coalesce(copied_at, ?)").bind(column(now()));
-    mark.execute(&mut *sql).await?;
+    let mark =
+        sqlx::query("UPDATE office SET copied_at = coalesce(copied_at, ?, (SELECT max(at) FROM audit), ?)");
+    mark.bind(copied_at.map(column)).bind(column(now())).execute(&mut *sql).await?;
+    sqlx::query("PRAGMA user_version = 0").execute(&mut *sql).await?;
     sqlx::query("DELETE FROM session").execute(&mut *sql).await?;
     let hold = sqlx::query("UPDATE booking SET record = json_set(record, '$.is_restored', json('true'))");
     hold.execute(&mut *sql).await?;
@@ -76,10 +80,15 @@ pub(crate) struct OfficeTransaction {
     pub(crate) copied_at: Option<i64>,
     /// Whom the audit log names.
     pub(crate) actor: Arc<str>,
+    home: PathBuf,
 }
 
 impl OfficeTransaction {
-    pub(crate) async fn of(mut sql: Transaction<'static, Sqlite>, actor: Arc<str>) -> Result<Self> {
+    pub(crate) async fn of(
+        mut sql: Transaction<'static, Sqlite>,
+        home: &Path,
+        actor: Arc<str>,
+    ) -> Result<Self> {
         let row = sqlx::query_as("SELECT profile, issuer_secret, copied_at FROM office");
         let row: Option<(String, Vec<u8>, Option<i64>)> = row.fetch_optional(&mut *sql).await?;
         let (sealed, secret, copied_at) = row.ok_or_else(|| OfficeError::damaged("it has no profile"))?;
@@ -87,11 +96,22 @@ impl OfficeTransaction {
         let profile = sealed.accept(&sealed.signer, None).map_err(OfficeError::damaged)?;
         let secret = secret.try_into().map_err(|_| OfficeError::damaged("the issuer's key"))?;
         let issuer = Issuer::new(SigningKey::from_bytes(&secret), &profile.network);
-        Ok(Self { sql, sealed, profile, issuer, copied_at, actor })
+        Ok(Self { sql, sealed, profile, issuer, copied_at, actor, home: home.to_owned() })
     }
 
-    pub(crate) async fn commit(self) -> Result<()> {
-        Ok(self.sql.commit().await?)
+    pub(crate) async fn commit(mut self) -> Result<()> {
+        // A connection serves one transaction, so these changes are its own.
+        let has_changes = sqlx::query_scalar("SELECT total_changes() > 0").fetch_one(&mut *self.sql).await?;
+        if has_changes { self.commit_change().await } else { Ok(self.sql.commit().await?) }
+    }
+
+    /// Commits the transaction as one that the home must not lose unnoticed.
+    pub(crate) async fn commit_change(mut self) -> Result<()> {
+        let count = ChangeCount::read(&mut self.sql, &self.home).await?;
+        let count = count.raise(&mut self.sql, &self.home).await?;
+        self.sql.commit().await?;
+        last_change::note(&self.home, count).await;
+        Ok(())
     }
 }
 

@@ -21,16 +21,16 @@ use crate::process::{FROM, TO, text, texts};
 /// A name, a number, a note, and the names of two places.
 const DETAILS: [&str; 5] = ["Caller Quux", "2125550177", "the xyzzy door", "Plugh Lane", "Thud Square"];
 
-fn call(office: &Office, more: &[&str]) -> Value {
+pub(super) fn call(office: &Office, more: &[&str]) -> Value {
     let caller = ["--name", DETAILS[0], "--phone", DETAILS[1], "--note", DETAILS[2]];
     office.run(&[&["desk", "book", "--from", FROM, "--to", TO], &caller[..], more].concat())
 }
 
-fn id(booking: &Value) -> &str {
+pub(super) fn id(booking: &Value) -> &str {
     &booking["id"].as_str().expect("an id")[..8]
 }
 
-async fn shown(office: &Office, booking: &Value, wanted: impl Fn(&Value) -> bool) -> Value {
+pub(super) async fn shown(office: &Office, booking: &Value, wanted: impl Fn(&Value) -> bool) -> Value {
     until(async || office.run(&["desk", "show", id(booking)]), wanted).await
 }
 

@@ -130,9 +130,10 @@ async fn a_co_op_starts_on_a_full_disk_and_says_so() {
     let mut office = with_map("health-disk");
     assert_eq!(office.serve().terminate(), Some(0));
     let fill = "mkdir small && mount -t tmpfs -o size=8m tmpfs small && cp -a data/. small && mount --bind small data \
-                && { cat /dev/zero > data/filler; echo full; exec sleep 600; }";
+                && \"$0\" store adopt --home \"$1\" && { cat /dev/zero > data/filler; echo full; exec sleep 600; }";
     let mut holder = Command::new("unshare");
     holder.args(["-rm", "sh", "-c", fill]).current_dir(office.place.path(""));
+    holder.arg(office.place.command(&[]).get_program()).arg(office.place.home("relay"));
     let holder = Node::spawn(holder);
     holder.wait_stdout(|line| line == "full");
     office.place.go_through(&["nsenter", "-t", holder.id(), "-m", "-U", "-w", "--preserve-credentials"]);

@@ -5,6 +5,7 @@
 //! * `refusals`: each wrong profile, credential, vehicle and price has its own error (3).
 //! * `outage`: rides go on without the co-op's machine (4); its sign-in and its logs (6).
 //! * `desk`: calls and bookings; `corrections`: how their rides are settled after the end.
+//! * `edits`: what clerks change in a booking, and what the log says of it; `copies`: a moved or copied office.
 //! * `headless`: a member's node without its API.
 //! * `maps`: a new map waits for the next profile.
 //! * `faults`: a revocation under a full disk, a wrong clock and a restore.
@@ -12,6 +13,7 @@
 //! * `statements`: a driver's statement, and the co-op's report.
 
 mod backups;
+mod copies;
 mod corrections;
 pub(crate) mod desk;
 mod faults;

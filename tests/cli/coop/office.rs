@@ -62,7 +62,7 @@ impl Office {
     pub(crate) fn serve_on_small_disk(&mut self) -> (Node, PathBuf) {
         let home = text(&self.place.home("relay"));
         let mount = "cp -a \"$0\" \"$0.copy\" && mount -t tmpfs -o size=8m,mode=700 tmpfs \"$0\" \
-                     && cp -a \"$0.copy/.\" \"$0\" && exec \"$@\"";
+                     && cp -a \"$0.copy/.\" \"$0\" && \"$1\" store adopt --quiet && exec \"$@\"";
         self.place.go_through(&["unshare", "-rm", "sh", "-c", mount, &home]);
         let serving = self.serve();
         self.place.go_through(&["nsenter", "-t", serving.id(), "-U", "-m", "-w", "--preserve-credentials"]);

@@ -375,7 +375,10 @@ pub fn write_private(path: &Path, bytes: &[u8], existing: Existing) -> io::Resul
 }
 
 /// As [`write_private`], with a function that fills the new file. Returns that file.
-pub(super) fn write_private_with(
+///
+/// # Errors
+/// As [`write_private`].
+pub fn write_private_with(
     path: &Path,
     existing: Existing,
     fill: impl FnOnce(&mut File) -> io::Result<()>,

@@ -36,6 +36,9 @@ pub use clerk::{ACTOR_HEADER, ClerkAction};
 pub use pickup_time::{PickupTime, TimeReading};
 pub use views::ClerkBooking;
 
+/// In the office's home: the home of the desk's node.
+pub const DESK_FOLDER: &str = "desk";
+
 /// The desk of a served office. Only one process may have it.
 pub struct DeskService {
     pub(crate) office: Office,

@@ -42,7 +42,7 @@ pub(crate) fn draft() -> Draft {
         cash_step: Some(50),
         classes: vec![ClassDraft::new(fares, None)],
         contact: OfficeContact::default(),
-        time_zone: None,
+        time_zone: hailmesh_office::read_time_zone("UTC").ok(),
         emergency_number: None,
         complaint_number: Some("+1 212 555-0100".to_owned()),
         street_hails: true,

@@ -1,9 +1,10 @@
 //! `coop.toml`, the store and its backup.
 
 use std::fs;
+use std::path::Path;
 
 use hailmesh_node::home::{Home, check_private};
-use hailmesh_office::{DRAFT_FILE, Draft, Inspection, Office, OfficeError, STORE_FILE, Signing};
+use hailmesh_office::{DRAFT_FILE, Inspection, Office, OfficeError, STORE_FILE, Signing};
 use sqlx::ConnectOptions as _;
 use sqlx::sqlite::SqliteConnectOptions;
 
@@ -12,7 +13,7 @@ use crate::common::{HOUR, ROOT, credential, day, draft, enrol, founded, key, rev
 #[tokio::test]
 async fn the_draft_is_read_as_people_edit_it() {
     let (dir, office) = founded().await;
-    assert_eq!(Draft { time_zone: None, ..office.draft().unwrap() }, draft());
+    assert_eq!(office.draft().unwrap(), draft());
     assert_eq!(office.profile().complaint_number.unwrap(), "+12125550100");
     let path = dir.path().join(DRAFT_FILE);
     let text = fs::read_to_string(&path).unwrap();
@@ -76,6 +77,60 @@ async fn a_backup_is_a_home_whose_revocations_outrank_those_that_it_missed() {
     let signing = Signing { number: Some(10), ..Signing::default() };
     assert_eq!(restored.sign(&key(ROOT), &restored.draft().unwrap(), signing).await.unwrap().number, 10);
     assert!(restored.sign(&key(ROOT), &draft(), signing).await.is_err());
+}
+
+/// Overwrites files that are there already, as `cp` does.
+fn copy_files(from: &Path, to: &Path, names: &[&str]) {
+    let to = Home::open(to).unwrap();
+    for name in names {
+        fs::copy(from.join(name), to.dir().join(name)).unwrap();
+    }
+}
+
+#[tokio::test]
+async fn a_copy_opens_only_as_a_move_or_as_a_restore() {
+    let ((dir, office), now) = (founded().await, day(1));
+    enrol(&office, now, 1, "AA-1").await;
+    let all = [DRAFT_FILE, STORE_FILE, "last-change"];
+    let [moved, restored, bare] = ["moved", "restored", "bare"].map(|name| dir.path().join(name));
+    for (copy, names) in [(&moved, &all[..]), (&restored, &all), (&bare, &all[..2])] {
+        copy_files(dir.path(), copy, names);
+        assert!(matches!(Office::open(copy).await, Err(OfficeError::Copied(_))));
+        assert!(matches!(Inspection::of(copy).await, Err(OfficeError::Copied(_))));
+        assert!(
+            names.iter().all(|name| fs::read(copy.join(name)).ok() == fs::read(dir.path().join(name)).ok())
+        );
+    }
+    Office::adopt(&moved).await.unwrap();
+    let renamed = dir.path().join("renamed");
+    fs::rename(&moved, &renamed).unwrap();
+    assert!(!Office::forget_later_changes(&renamed).await.unwrap());
+    assert!(!Office::open(&renamed).await.unwrap().is_restored().await.unwrap());
+    assert!(Office::forget_later_changes(&restored).await.unwrap());
+    assert!(Office::open(&restored).await.unwrap().is_restored().await.unwrap());
+
+    // The copy of the whole home is put back in place.
+    copy_files(dir.path(), &bare, &all);
+    enrol(&office, now, 2, "BB-1").await;
+    copy_files(&bare, dir.path(), &all);
+    assert!(matches!(Office::open(dir.path()).await, Err(OfficeError::Copied(_))));
+}
+
+#[tokio::test]
+async fn an_older_store_is_refused_unless_it_is_a_backup() {
+    let ((dir, office), now) = (founded().await, day(1));
+    let serial = enrol(&office, now, 1, "AA-1").await.serial;
+    let [plain, backup] = ["plain", "backup"].map(|name| dir.path().join(name));
+    copy_files(dir.path(), &plain, &[STORE_FILE]);
+    office.backup(&backup, None, None).await.unwrap();
+    office.revoke_member(now, serial, "").await.unwrap();
+
+    copy_files(&plain, dir.path(), &[STORE_FILE]);
+    assert!(matches!(office.sign_in_link(now, "Ana").await, Err(OfficeError::Older(_))));
+    assert!(matches!(Office::adopt(dir.path()).await, Err(OfficeError::Older(_))));
+    assert!(matches!(Office::open(dir.path()).await, Err(OfficeError::Older(_))));
+    copy_files(&backup, dir.path(), &[STORE_FILE]);
+    assert!(Office::open(dir.path()).await.unwrap().is_restored().await.unwrap());
 }
 
 #[tokio::test]

@@ -24,14 +24,13 @@ use hailmesh_node::home::{
 };
 use hailmesh_node::keys::IdentityKey;
 use hailmesh_node::{Finding, Node, NodeConfig, NodeHandle, StartError, StartOptions};
-use hailmesh_office::DeskService;
+use hailmesh_office::{DESK_FOLDER, DeskService};
 use hailmesh_site::Site;
 use hailmesh_types::{Place, plain_text};
 use hailmesh_wire::RideState;
 use prometheus_client::registry::Registry;
 use tokio_util::sync::CancellationToken;
 
-pub(super) use self::desk::DESK_FOLDER;
 use self::desk::DeskLaunch;
 use super::health::{Monitor, Subjects};
 pub(super) use super::joined::Hosted;

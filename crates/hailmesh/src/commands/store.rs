@@ -6,6 +6,7 @@ use hailmesh_node::{ClearedStore, StartError};
 use hailmesh_store::StoreUrl;
 use serde_json::json;
 
+use super::coop::copies;
 use super::{key, settings};
 use crate::cli::Global;
 use crate::cli::store::{StoreAction, StoreArgs};
@@ -22,6 +23,13 @@ pub(super) async fn run(
 ) -> Result<Exit, Failure> {
     let home = key::existing(&homes.single(args.role)?)?;
     let settings = settings::load(global, homes, home.dir(), settings::of_global(global))?.settings;
+    if home.dir().join(hailmesh_office::STORE_FILE).exists() {
+        match args.action {
+            StoreAction::Adopt => return copies::adopt(&home, out).await.map(|()| Exit::Ok),
+            StoreAction::Forget => return copies::forget(&home, out).await.map(|()| Exit::Ok),
+            StoreAction::Move { .. } | StoreAction::Clear => {}
+        }
+    }
     if fleet_home::is_fleet(home.dir()) {
         if let StoreAction::Move { to } = &args.action
             && to != "home"

@@ -175,6 +175,11 @@ pub(super) async fn erase(office: &Office, name: &str, out: Output) -> Result<()
 fn warn(warnings: &[Warning]) {
     for warning in warnings {
         output::say(format!("warning: {}", one_line(&warning.text)));
+        if warning.kind == "restored" {
+            output::say(
+                "hint: once the revocations are repeated, add --revocations-repeated to that command",
+            );
+        }
     }
 }
 

@@ -2,6 +2,7 @@
 
 mod backup;
 mod complaints;
+pub(super) mod copies;
 mod desk;
 mod maps;
 mod members;

@@ -31,6 +31,9 @@ pub(super) fn office(home: &Path, inspection: Result<&Inspection, &OfficeError>)
     match inspection {
         Ok(_) => Check::ok("office", format!("{} is intact", home.join(STORE_FILE).display())),
         Err(error @ OfficeError::Newer(_)) => Check::failed("office", error.to_string(), "upgrade Hailmesh"),
+        Err(error @ (OfficeError::Copied(_) | OfficeError::Older(_))) => {
+            Check::failed("office", error.to_string(), "until then, the co-op does not start")
+        }
         Err(error) => Check::failed(
             "office",
             error.to_string(),

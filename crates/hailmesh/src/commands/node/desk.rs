@@ -24,8 +24,6 @@ use tokio_util::sync::CancellationToken;
 use super::{remove_api_file, write_api_file};
 use crate::office_client::OwnSite;
 
-/// In the office's home: the home of the desk's node.
-pub(in crate::commands) const DESK_FOLDER: &str = "desk";
 /// How soon a node that has failed is started again.
 const RESTART_DELAY: Duration = Duration::from_secs(3);
 

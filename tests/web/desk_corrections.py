@@ -9,6 +9,14 @@ import sys
 from browsers import DEADLINE_S, launch, new_context
 from playwright.sync_api import expect, sync_playwright
 
+# What the field for the time makes of "+20", with one of its days chosen.
+READ_DELAY = """async day => {
+    const field = (await import('/staff/time-field.js')).timeField();
+    field.input.value = '+20';
+    field.element.querySelector('select').selectedIndex = day;
+    return field.read().then(() => 'read', error => error.message);
+}"""
+
 
 def correct(page):
     def press(name):
@@ -21,15 +29,28 @@ def correct(page):
     press("^Correct the ride")
     total = page.get_by_label("Total in USD")
     expect(page.get_by_role("dialog")).to_contain_text(re.compile(r"\$8\.30 Unsigned.*The driver claims \$8\.30"))
-    total.fill("5.300")
-    press("^Propose the correction")
-    expect(page.get_by_role("dialog")).to_contain_text("without grouping")
+    for text, advice in {
+        "5.300": "without grouping",
+        "$7.00": "only the number, such as 18.50",
+        "-3": "cannot be negative",
+        "abc": "only the number",
+        "0": "$0.00 is far from $8.30",
+    }.items():
+        total.fill(text)
+        press("^Propose the correction")
+        expect(page.get_by_role("dialog")).to_contain_text(advice)
     total.fill("5,3")
     press("^Propose the correction")
     expect(card).to_contain_text("$5.30 left to pay")
     press(r"^Agree to \$7\.30")
     expect(card).to_contain_text(re.compile(r"\$7\.30 Corrected.*\$7\.30 left to pay"))
     expect(page).to_have_title("Staff")
+    press("^Log")
+    page.reload()
+    expect(page.get_by_role("main")).to_contain_text(re.compile(r"Accepted correction.*\$7\.30"))
+    expect(page.get_by_role("button", name="Log", exact=True)).to_have_attribute("aria-current", "page")
+    assert page.evaluate(READ_DELAY, 1) == "read"
+    assert page.evaluate(READ_DELAY, 3).startswith("Minutes count from now")
 
 
 if __name__ == "__main__":

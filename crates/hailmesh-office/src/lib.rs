@@ -61,6 +61,7 @@ pub use sessions::Session;
 pub use store::STORE_FILE;
 pub use time::{now, read_day};
 pub use time_zone::{read_time_zone, time_zone_data_version};
+pub use town_zone::zone_misfit;
 pub use warnings::Warning;
 pub use {
     bookings::BookingCounts,

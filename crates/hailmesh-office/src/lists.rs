@@ -7,7 +7,8 @@ use sqlx::Row as _;
 use crate::error::{OfficeError, Result};
 use crate::messages::StaffRefusal;
 use crate::plain::plain;
-use crate::time::{column, day_of};
+use crate::store::OfficeTransaction;
+use crate::time::{column, date_of};
 use crate::{APPLICATION_LIFE, Member, Office, Page, Waiting, Warning, store};
 
 /// Papers end soon if they end within this time.
@@ -37,10 +38,8 @@ impl Office {
                  (SELECT count(*) FROM complaint WHERE NOT closed), (SELECT count(*) FROM complaint WHERE closed) \
              FROM (SELECT iif(revoked_for IS NULL, min(licence_ends, insurance_ends), NULL) AS ends FROM member)",
         );
-        let counts = counts
-            .bind(column(now - APPLICATION_LIFE))
-            .bind(day_of(now))
-            .bind(day_of(now + EXPIRY_WARNING_PERIOD));
+        let [today, soon] = tx.today_and_soon(now);
+        let counts = counts.bind(column(now - APPLICATION_LIFE)).bind(today).bind(soon);
         let (waiting, members, driving, ending_soon, open_complaints, closed_complaints) =
             counts.fetch_one(&mut *tx.sql).await?;
         let summary = Summary {
@@ -79,10 +78,9 @@ impl Office {
                  CASE WHEN revoked_for IS NOT NULL THEN 3 + erased WHEN ends < ?1 THEN 1 WHEN ends <= ?2 THEN 0 ELSE 2 END, \
                  iif(revoked_for IS NULL AND ends <= ?2, ends, ''), lower(json_extract(form, '$.name')), serial",
         );
+        let [today, soon] = tx.today_and_soon(now);
         let mut serials = Vec::new();
-        for row in
-            rows.bind(day_of(now)).bind(day_of(now + EXPIRY_WARNING_PERIOD)).fetch_all(&mut *tx.sql).await?
-        {
+        for row in rows.bind(today).bind(soon).fetch_all(&mut *tx.sql).await? {
             let serial: u32 = row.try_get("serial")?;
             let is_found = wanted.is_empty() || {
                 let (form, key) = (store::form(&row)?, row.try_get::<&str, _>("identity")?);
@@ -110,5 +108,13 @@ impl Office {
         let member = tx.member(now, record.serial).await?;
         tx.commit().await?;
         Ok(member)
+    }
+}
+
+impl OfficeTransaction {
+    /// The town's day, and the last one on which papers end soon, as a column holds them.
+    fn today_and_soon(&self, now: Timestamp) -> [String; 2] {
+        let zone = self.zone();
+        [now, now + EXPIRY_WARNING_PERIOD].map(|at| date_of(at, &zone).to_string())
     }
 }

@@ -6,6 +6,7 @@ use hailmesh_coop::{
 use hailmesh_types::{Message, PublicKey, Text, Timestamp};
 use hailmesh_wire::MemberCard;
 use jiff::civil::Date;
+use jiff::tz::TimeZone;
 use serde::Serialize;
 use sqlx::Row as _;
 use sqlx::sqlite::SqliteRow;
@@ -73,7 +74,7 @@ impl Member {}
 /// What a clerk has checked. A new or revoked member needs all three; for others, what is missing stays as it is.
 #[derive(Debug, Clone, Default)]
 pub struct Papers {
-    /// The last day of the licence. It counts until midnight in UTC.
+    /// The last day of the licence. It counts until midnight in the town.
     pub licence_ends: Option<Date>,
     /// The last day of the insurance, in the same way.
     pub insurance_ends: Option<Date>,
@@ -110,7 +111,8 @@ impl Office {
         let known = tx.record_of(&identity).await?;
         // The papers of a driver who returns are checked anew.
         let old = known.as_ref().filter(|it| !it.is_revoked());
-        check_ends(now, papers.licence_ends, papers.insurance_ends)?;
+        let today = date_of(now, &tx.zone());
+        check_ends(today, papers.licence_ends, papers.insurance_ends)?;
         let mut warnings = tx.member_index().await?.warnings(&identity, &form);
         warnings.retain(|warning| warning.kind != "changes_member");
         let licence_ends = papers.licence_ends.or(old.map(|it| it.licence_ends));
@@ -130,8 +132,8 @@ impl Office {
             credential_until: old.and_then(|it| it.credential_until),
             revoked_for: None,
         };
-        check_not_ended(now, "licence_ends", record.licence_ends)?;
-        check_not_ended(now, "insurance_ends", record.insurance_ends)?;
+        check_not_ended(today, "licence_ends", record.licence_ends)?;
+        check_not_ended(today, "insurance_ends", record.insurance_ends)?;
         tx.drop_application(&identity).await?;
         let mut detail = AuditDetail::Approval {
             plate: record.form.vehicle.plate.clone(),
@@ -158,8 +160,8 @@ impl Office {
         if licence_ends.is_none() && insurance_ends.is_none() && photo.is_none() {
             return Err(OfficeError::invalid(StaffRefusal::NothingToRenew));
         }
-        check_ends(now, licence_ends, insurance_ends)?;
         let mut tx = self.begin_write().await?;
+        check_ends(date_of(now, &tx.zone()), licence_ends, insurance_ends)?;
         let old = tx.record(serial).await?;
         if old.revoked_for.is_some() {
             return Err(OfficeError::conflict(StaffRefusal::MemberRevoked { serial }));
@@ -323,12 +325,13 @@ impl OfficeTransaction {
         );
         let rows = rows.bind(serial.unwrap_or(0)).bind(serial.unwrap_or(u32::MAX));
         let rows = rows.fetch_all(&mut *self.sql).await?;
+        let zone = self.zone();
         let member = |row: &SqliteRow| {
             let record = MemberRecord::read(row)?;
             Ok(Member {
                 serial: record.serial,
                 identity: record.identity,
-                state: record.state(now),
+                state: record.state(now, &zone),
                 reason: record.reason(),
                 licence_ends: record.licence_ends,
                 insurance_ends: record.insurance_ends,
@@ -354,21 +357,25 @@ impl OfficeTransaction {
 
     /// What a member is told. Signatures are deterministic, so the time of issue is all that is kept of a pass.
     pub(crate) async fn status(&mut self, now: Timestamp, record: &MemberRecord) -> Result<MemberStatus> {
-        let (state, papers_end) = (record.state(now), record.papers_end());
+        let zone = self.zone();
+        let state = record.state(now, &zone);
         let status = MemberStatus {
             state,
             reason: record.reason(),
-            papers_end: Some(papers_end.as_millis()),
+            // Nodes show this as a day in UTC.
+            papers_end: Some(record.papers_end(&TimeZone::UTC).as_millis()),
             ..MemberStatus::default()
         };
         // A restored office may have forgotten that it has revoked this member.
         if state != MemberState::Member || self.copied_at.is_some() {
             return Ok(status);
         }
-        let kept = record.pass_at.filter(|at| (*at..*at + RENEW_AFTER).contains(&now));
-        if kept.is_none() {
-            let until = record.credential_until.max(Some(papers_end.min(now + CREDENTIAL_LIFE)));
-            self.save(&MemberRecord { pass_at: Some(now), credential_until: until, ..record.clone() })
+        let pass_at = record.pass_at.filter(|at| (*at..*at + RENEW_AFTER).contains(&now)).unwrap_or(now);
+        let papers_end = record.papers_end(&zone);
+        // Another time zone can make a kept pass last longer, and its revocation must last as long.
+        let until = record.credential_until.max(Some(papers_end.min(pass_at + CREDENTIAL_LIFE)));
+        if (Some(pass_at), until) != (record.pass_at, record.credential_until) {
+            self.save(&MemberRecord { pass_at: Some(pass_at), credential_until: until, ..record.clone() })
                 .await?;
         }
         let name = Text::typed(&record.form.name).map_err(|_| OfficeError::damaged("a name"))?;
@@ -380,7 +387,7 @@ impl OfficeTransaction {
             salt: record.salt,
             papers_end,
         };
-        Ok(MemberStatus { pass: Some(self.issuer.pass(kept.unwrap_or(now), &grant)?), ..status })
+        Ok(MemberStatus { pass: Some(self.issuer.pass(pass_at, &grant)?), ..status })
     }
 
     /// Gives a member a new serial if it has none that counts, or a credential of the old one would claim too much.
@@ -392,7 +399,7 @@ impl OfficeTransaction {
     ) -> Result<MemberRecord> {
         let keeps_serial = old.is_some_and(|old| {
             (&old.form.name, &old.form.vehicle) == (&record.form.name, &record.form.vehicle)
-                && old.credential_until.is_none_or(|until| until <= record.papers_end())
+                && old.credential_until.is_none_or(|until| until <= record.papers_end(&self.zone()))
         });
         if !keeps_serial {
             if let Some(old) = old {
@@ -483,14 +490,14 @@ impl MemberRecord {
         self.revoked_for.is_some()
     }
 
-    fn papers_end(&self) -> Timestamp {
-        end_of(self.licence_ends.min(self.insurance_ends))
+    pub(crate) fn papers_end(&self, zone: &TimeZone) -> Timestamp {
+        end_of(self.licence_ends.min(self.insurance_ends), zone)
     }
 
-    pub(crate) fn state(&self, now: Timestamp) -> MemberState {
+    pub(crate) fn state(&self, now: Timestamp, zone: &TimeZone) -> MemberState {
         match self.revoked_for {
             Some(_) => MemberState::Revoked,
-            None if self.papers_end() <= now => MemberState::Ended,
+            None if self.papers_end(zone) <= now => MemberState::Ended,
             None => MemberState::Member,
         }
     }
@@ -500,11 +507,11 @@ impl MemberRecord {
     }
 }
 
-fn check_ends(now: Timestamp, licence: Option<Date>, insurance: Option<Date>) -> Result<()> {
+fn check_ends(today: Date, licence: Option<Date>, insurance: Option<Date>) -> Result<()> {
     for (field, day) in [("licence_ends", licence), ("insurance_ends", insurance)] {
         let Some(day) = day else { continue };
-        check_not_ended(now, field, day)?;
-        if day.year() > date_of(now).year() + PAPER_YEARS_MAX {
+        check_not_ended(today, field, day)?;
+        if day.year() > today.year() + PAPER_YEARS_MAX {
             let (day, years) = (day.to_string(), PAPER_YEARS_MAX.unsigned_abs());
             return Err(OfficeError::invalid(StaffRefusal::PaperTooLong { field, day, years }));
         }
@@ -512,8 +519,8 @@ fn check_ends(now: Timestamp, licence: Option<Date>, insurance: Option<Date>) ->
     Ok(())
 }
 
-fn check_not_ended(now: Timestamp, field: &'static str, day: Date) -> Result<()> {
-    if end_of(day) <= now {
+fn check_not_ended(today: Date, field: &'static str, day: Date) -> Result<()> {
+    if day < today {
         return Err(OfficeError::invalid(StaffRefusal::PaperEnded { field, day: day.to_string() }));
     }
     Ok(())

@@ -4,7 +4,7 @@
 use hailmesh_coop::booking::BookingAlert;
 use hailmesh_coop::{OfficeRefusal, REVOKED_MAX};
 use hailmesh_node::market::codes::Objection;
-use hailmesh_types::{Message, messages};
+use hailmesh_types::{Message, Money, messages};
 
 /// The refusals of other crates that a clerk can meet at the desk.
 const DESK_CODES: &[(&str, &[&str])] = &[
@@ -62,7 +62,7 @@ messages! {
         PaperMissing { field: &'static str } = "paper_missing" =>
             format!("{field}: a new or revoked member needs one"),
         PaperEnded { field: &'static str, day: String } = "paper_ended" =>
-            format!("{field}: {day} has passed; expected today (UTC) or later"),
+            format!("{field}: {day} has passed; expected today or later"),
         PaperTooLong { field: &'static str, day: String, years: u16 } = "paper_too_long" =>
             format!("{field}: {day} is too far ahead; expected a day within {years} years"),
         BadDay { field: &'static str } = "bad_day" => format!("{field}: expected a day as YYYY-MM-DD"),
@@ -87,6 +87,15 @@ messages! {
     pub(crate) enum DeskRefusal {
         Failed { why: String } = "desk_failed" => format!("the desk could not do this: {why}"),
         FeeRisen = "cancel_fee_risen" => "cancelling costs more by now: tell the caller, and cancel again",
+        EditedMeanwhile = "edited_meanwhile" =>
+            "another clerk has just changed the same detail, so nothing is saved: look at the booking, and edit it again",
+        RideLost = "desk_ride_lost" =>
+            "the desk was restored without this ride, so it cannot correct it, and knows no later sum or payment: settle \
+             it with the driver and the passenger directly",
+        ZoneMisfit { zone: String } = "desk_zone_misfit" => format!(
+            "the time zone {zone} does not fit the map, so the desk refuses times of day and bookings from the app: set \
+             time_zone in coop.toml to the town's zone"
+        ),
         BadPhone = "caller_phone" => "this number cannot be dialled: correct it, or leave it out",
         BadTime = "pickup_time" =>
             r#"expected 05:00, 1730, "tomorrow 05:00", "2027-03-28 05:00", 2027-03-28T05:00+01:00 or +45m"#,
@@ -185,6 +194,9 @@ messages! {
         AcceptedBill = "accepted_bill" => "Accepted bill",
         DeclinedBill = "declined_bill" => "Declined bill",
         ProposedCorrection = "proposed_correction" => "Proposed correction",
+        AcceptedCorrection = "accepted_correction" => "Accepted correction",
+        DeclinedCorrection = "declined_correction" => "Declined correction",
+        WithdrewCorrection = "withdrew_correction" => "Withdrew correction",
         WroteToDriver = "wrote_to_driver" => "Wrote to driver",
         ChangedDestination = "changed_destination" => "Changed destination",
         SignedProfile = "signed_profile" => "Signed profile",
@@ -227,6 +239,15 @@ messages! {
         Application { code: String } = "audit_application" => format!("application {code}"),
         Complaint { id: String } = "audit_complaint" => format!("complaint {id}"),
         Booking { booking: String } = "audit_booking" => format!("booking {booking}"),
+        BookingSum { booking: String, sum: Money } = "audit_booking_sum" => format!("booking {booking}, {sum}"),
+        BookingFee { booking: String, sum: Money } = "audit_booking_fee" =>
+            format!("booking {booking}, {sum} without a ride"),
+        BookingEdit { booking: String, changes: Vec<AuditDetail> } = "audit_booking_edit" => {
+            let changes: Vec<_> = changes.iter().map(ToString::to_string).collect();
+            format!("booking {booking}: {}", changes.join(", "))
+        },
+        PickupTime { before: String, after: String } = "audit_pickup_time" => format!("time from {before} to {after}"),
+        OrderPart { part: &'static str } = "audit_order_part" => part,
         Profile { number: u64, has_new_issuer: bool } = "audit_profile" =>
             format!("number {number}{}", if *has_new_issuer { ", with a new issuer" } else { "" }),
         Link { clerk: String } = "audit_link" => format!("for {clerk}"),

@@ -10,6 +10,7 @@ use hailmesh_coop::{Application, Issuer, Profile, Sealed};
 use hailmesh_node::home::check_private;
 use hailmesh_types::Timestamp;
 use hailmesh_wire::SigningKey;
+use jiff::tz::TimeZone;
 use serde::Serialize;
 use sqlx::migrate::{MigrateError, Migration, MigrationType, Migrator};
 use sqlx::sqlite::{SqliteConnectOptions, SqlitePoolOptions, SqliteRow, SqliteSynchronous};
@@ -18,6 +19,7 @@ use sqlx::{ConnectOptions as _, Row as _, SqlSafeStr as _, Sqlite, SqlitePool, T
 use crate::error::{OfficeError, Result};
 use crate::last_change::{self, ChangeCount};
 use crate::time::{column, now};
+use crate::{time_zone, town_zone};
 
 /// Name of the store in the home.
 pub const STORE_FILE: &str = "office.sqlite";
@@ -97,6 +99,11 @@ impl OfficeTransaction {
         let secret = secret.try_into().map_err(|_| OfficeError::damaged("the issuer's key"))?;
         let issuer = Issuer::new(SigningKey::from_bytes(&secret), &profile.network);
         Ok(Self { sql, sealed, profile, issuer, copied_at, actor, home: home.to_owned() })
+    }
+
+    /// The zone in which papers have their last day. A mistake in `coop.toml` must not stop credentials.
+    pub(crate) fn zone(&self) -> TimeZone {
+        town_zone::of_home(&self.home).unwrap_or_else(|_| time_zone::of_machine())
     }
 
     pub(crate) async fn commit(mut self) -> Result<()> {

@@ -24,20 +24,15 @@ pub fn read_day(text: &str) -> Result<Date> {
     day.ok_or_else(|| OfficeError::Invalid(Message::plain("expected a day as YYYY-MM-DD")))
 }
 
-/// The last millisecond of a day in UTC, so that it is shown as that day; or the nearest time that the protocol has.
-pub(crate) fn end_of(day: Date) -> Timestamp {
-    let start =
-        day.to_zoned_datetime(TimeZone::UTC).map_or(i64::MAX, |start| start.timestamp().as_millisecond());
-    from_column(start.saturating_add(DAY_MS - 1))
+/// The last millisecond of a day in a zone, or the nearest time that the protocol has.
+pub(crate) fn end_of(day: Date, zone: &TimeZone) -> Timestamp {
+    let next = day.tomorrow().and_then(|next| next.to_zoned_datetime(zone.clone()));
+    from_column(next.map_or(i64::MAX, |next| next.timestamp().as_millisecond() - 1))
 }
 
-/// The day in UTC, as a column holds it.
-pub(crate) fn day_of(at: Timestamp) -> String {
-    date_of(at).to_string()
-}
-
-pub(crate) fn date_of(at: Timestamp) -> Date {
-    shown(column(at)).to_zoned_datetime(TimeZone::UTC).date()
+/// The day in a zone.
+pub(crate) fn date_of(at: Timestamp, zone: &TimeZone) -> Date {
+    shown(column(at)).to_zoned_datetime(zone.clone()).date()
 }
 
 pub(crate) const fn column(at: Timestamp) -> i64 {

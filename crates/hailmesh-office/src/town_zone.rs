@@ -1,10 +1,12 @@
 //! The town's time zone. The desk takes it from `coop.toml` at once, and periods when they are signed.
 
 use std::io::ErrorKind;
+use std::path::Path;
 
+use hailmesh_account::PeriodZone;
 use hailmesh_coop::booking::{Desk, TownClock};
 use hailmesh_node::home::{SMALL_FILE_LIMIT, read_within};
-use hailmesh_types::plain_text;
+use hailmesh_types::{GeoPoint, plain_text};
 use jiff::tz::TimeZone;
 use serde::Deserialize;
 
@@ -32,17 +34,9 @@ impl Office {
     /// Compares the bookings with the time zone of this moment. An editor empties or removes `coop.toml` while it
     /// saves the file, which is no change of the zone.
     pub(crate) fn review_time_zone(&self, desk: &mut Desk) {
-        let bytes = self.draft_bytes().ok().filter(|bytes| !bytes.is_empty());
-        if let Some(zone) = bytes.and_then(|bytes| self.time_zone_in(&bytes).ok()) {
+        let bytes = draft_bytes(&self.dir).ok().filter(|bytes| !bytes.is_empty());
+        if let Some(zone) = bytes.and_then(|bytes| time_zone_in(&self.dir, &bytes).ok()) {
             desk.review_time_zone(&TownClock::of(&zone, shown(column(crate::now()))));
-        }
-    }
-
-    fn draft_bytes(&self) -> Result<Vec<u8>> {
-        let path = self.dir.join(DRAFT_FILE);
-        match read_within(&path, SMALL_FILE_LIMIT) {
-            Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),
-            read => read.map_err(OfficeError::io(&path)),
         }
     }
 
@@ -51,18 +45,7 @@ impl Office {
     /// # Errors
     /// When the file names no valid zone.
     pub fn time_zone(&self) -> Result<TimeZone> {
-        self.time_zone_in(&self.draft_bytes()?)
-    }
-
-    fn time_zone_in(&self, draft: &[u8]) -> Result<TimeZone> {
-        let path = self.dir.join(DRAFT_FILE);
-        let text = plain_text(draft)
-            .map_err(|error| OfficeError::Draft { path: path.clone(), why: error.to_string() })?;
-        let is_it = |line: &&str| line.trim_start().trim_start_matches(['"', '\'']).starts_with("time_zone");
-        let Some(line) = text.split(['\r', '\n']).find(is_it) else { return Ok(of_machine()) };
-        let written = toml::from_str::<ZoneToml>(line).map_err(|_| "expected a name in quotes".to_owned());
-        let zone = written.and_then(|written| read_time_zone(&written.time_zone));
-        zone.map_err(|why| OfficeError::Draft { path, why: format!("time_zone: {why}") })
+        of_home(&self.dir)
     }
 
     /// Its IANA name.
@@ -72,4 +55,34 @@ impl Office {
     pub fn time_zone_name(&self) -> Result<String> {
         Ok(name_of(&self.time_zone()?).to_owned())
     }
+}
+
+/// Why the time zone of the office in a home cannot be that of a town, with the remedy. None if it fits, or is invalid.
+#[must_use]
+pub fn zone_misfit(home: &Path, town: Option<GeoPoint>) -> Option<String> {
+    let why = PeriodZone::of_office(&of_home(home).ok()?).misfit(town)?;
+    Some(format!("{why}; set time_zone in {DRAFT_FILE} to the town's zone"))
+}
+
+pub(crate) fn of_home(home: &Path) -> Result<TimeZone> {
+    time_zone_in(home, &draft_bytes(home)?)
+}
+
+fn draft_bytes(home: &Path) -> Result<Vec<u8>> {
+    let path = home.join(DRAFT_FILE);
+    match read_within(&path, SMALL_FILE_LIMIT) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),
+        read => read.map_err(OfficeError::io(&path)),
+    }
+}
+
+fn time_zone_in(home: &Path, draft: &[u8]) -> Result<TimeZone> {
+    let path = home.join(DRAFT_FILE);
+    let text = plain_text(draft)
+        .map_err(|error| OfficeError::Draft { path: path.clone(), why: error.to_string() })?;
+    let is_it = |line: &&str| line.trim_start().trim_start_matches(['"', '\'']).starts_with("time_zone");
+    let Some(line) = text.split(['\r', '\n']).find(is_it) else { return Ok(of_machine()) };
+    let written = toml::from_str::<ZoneToml>(line).map_err(|_| "expected a name in quotes".to_owned());
+    let zone = written.and_then(|written| read_time_zone(&written.time_zone));
+    zone.map_err(|why| OfficeError::Draft { path, why: format!("time_zone: {why}") })
 }

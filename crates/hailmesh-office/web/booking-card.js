@@ -85,6 +85,7 @@ export function bookingCard(booking, shell, summary) {
         booking.news_count,
         booking.alerts,
         booking.remarks,
+        booking.is_ride_lost,
         booking.new_quote,
         bill,
         messages,
@@ -92,7 +93,7 @@ export function bookingCard(booking, shell, summary) {
       ],
       () => attention(booking, deciding),
     );
-    draw(large, [state, car, fare, booking.quote, settlement], () => [readOut(booking)]);
+    draw(large, [state, car, fare, booking.quote, settlement, booking.is_ride_lost], () => [readOut(booking)]);
     draw(
       details,
       [
@@ -142,6 +143,7 @@ function attention(booking, deciding) {
   const lines = [
     waitsForClerk(booking) && warning && `${warning} ${t("Tell the passenger how the booking stands now.")}`,
     ...[...(waitsForClerk(booking) ? booking.alerts : []), ...booking.remarks].map(fromOffice),
+    booking.is_ride_lost && fromOffice({ code: "desk_ride_lost", args: {}, text: "" }),
     newQuote && `${t("New quote")}: ${estimate(newQuote)}`,
     waitsForClerk(booking) && last?.own === false && `${t("Driver")}: ${wording(last)}`,
     waitsForClerk(booking) && refusalOfCorrection(booking),
@@ -184,7 +186,8 @@ function attention(booking, deciding) {
 /** @param {Booking} booking */
 function readOut(booking) {
   const { car, fare, quote, state, boarding_code: code } = booking;
-  const open = isOver(booking) ? t("Nothing to pay") : estimate(quote);
+  const withoutFare = booking.is_ride_lost ? t("Unknown") : t("Nothing to pay");
+  const open = isOver(booking) ? withoutFare : estimate(quote);
   const [mark, balance] = [sumMark(booking), balanceOf(booking)];
   return knownFacts([
     [t("Plate"), car && plate(car)],

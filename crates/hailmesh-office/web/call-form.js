@@ -76,7 +76,7 @@ export function callForm(
     const all = await places.require();
     /** @type {Order} */
     const order = { ...old, ...(await trip(all)), name: name.value, note: note.value };
-    if (edited) return booked(await (await act(edited, "edit", { order })).json());
+    if (edited) return booked(await (await act(edited, "edit", { seen: old, order })).json());
     // The same trip keeps its secret, so sending it again after a lost answer books once, with the newest details.
     const typed = JSON.stringify([all, time.text()]);
     const isRepeated = sent === typed;
@@ -85,7 +85,8 @@ export function callForm(
     const booking = await (await ask("POST", ["desk", "bookings"], { secret, order })).json();
     const details = (/** @type {Order} */ it) => [it.name, it.phone, it.note, it.seats, it.class].join();
     if (!isRepeated || details(booking.order) === details(order)) return booked(booking);
-    booked(await (await act(booking, "edit", { order: { ...order, pickup_at: booking.order.pickup_at } })).json());
+    const corrected = { ...order, pickup_at: booking.order.pickup_at };
+    booked(await (await act(booking, "edit", { seen: booking.order, order: corrected })).json());
   }
 
   const element = form(

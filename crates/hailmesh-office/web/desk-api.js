@@ -16,6 +16,7 @@ import { money, t } from "./words.js";
  * @property {string[]} taximeter_classes Those whose cars charge by their taximeters.
  * @property {number} waiting Bookings that need a clerk.
  * @property {string | null} problem
+ * @property {import("./words.js").Message | null} zone_misfit Why the desk refuses times of day.
  */
 
 /**
@@ -81,6 +82,7 @@ import { money, t } from "./words.js";
  * @property {import("./words.js").Message[]} alerts
  * @property {number} alert_count
  * @property {boolean} is_unconfirmed
+ * @property {boolean} is_ride_lost Whether the desk was restored without the ended ride.
  * @property {Quote | null} new_quote
  * @property {import("./words.js").Message[]} remarks
  * @property {Ride} ride

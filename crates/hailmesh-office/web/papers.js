@@ -1,19 +1,16 @@
 // The dates at which a member's licence and insurance end.
 
 import { el, field } from "./parts.js";
+import { DAY_MS, now, wallClock } from "./town-time.js";
 import { t } from "./words.js";
 
 /** @typedef {import("./api.js").Member} Member */
 
 const EXPIRY_WARNING_DAYS = 14;
 const PAPER_YEARS_MAX = 100;
-const DAY_MS = 86_400_000;
 
-/** The clerk's date, as YYYY-MM-DD. */
-function today() {
-  const now = new Date();
-  return new Date(now.getTime() - now.getTimezoneOffset() * 60_000).toISOString().slice(0, 10);
-}
+/** The town's date, as YYYY-MM-DD. */
+const today = () => new Date(wallClock(now())).toISOString().slice(0, 10);
 
 /** The paper that ends first, and in how many days. @param {Member} member */
 function firstEnd({ licence_ends, insurance_ends }) {

@@ -10,7 +10,7 @@ import { desk } from "./desk.js";
 import { members } from "./members.js";
 import { action, alertLine, box, button, draw, el, languageField, warningLine } from "./parts.js";
 import { timeWarnings, useTown } from "./town-time.js";
-import { t } from "./words.js";
+import { fromOffice, t } from "./words.js";
 
 /** @typedef {import("./api.js").Summary} Summary */
 
@@ -130,7 +130,7 @@ export function signedInPage({ refresh, signOut, redraw }) {
       const { clerk, warnings } = summary;
       name.textContent = summary.name;
       who.textContent = clerk ? t("Staff · {clerk}", { clerk }) : t("Staff");
-      const ofTime = timeWarnings();
+      const ofTime = [ofDesk.zone_misfit && fromOffice(ofDesk.zone_misfit), ...timeWarnings()];
       draw(officeWarnings, [clerk, warnings, ofTime], () => [
         ...ofTime.map(text => text && el("p", { class: "warning" }, text)),
         !clerk &&

@@ -3,9 +3,13 @@
 use std::fs;
 use std::process::Command;
 
-use super::desk::{call, id};
+use sqlx::{Connection as _, SqliteConnection};
+
+use super::desk::{call, id, shown};
 use super::health::doctor;
 use super::office::Office;
+use super::people::Person;
+use crate::process::text;
 
 /// Replaces the office's home by a copy of a folder.
 fn put_back(office: &Office, name: &str) {
@@ -60,4 +64,29 @@ fn a_moved_office_goes_on_and_a_restored_copy_holds_its_bookings() {
     let _serving = office.serve();
     assert_eq!(office.run(&["desk", "show", id(&booking)])["is_unconfirmed"], true);
     assert!(office.place.refused(0, &["coop", "members"]).contains("--revocations-repeated"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_copy_of_an_office_of_0_1_9_is_noticed_and_sends_no_second_car() {
+    let office = Office::init("old-copy");
+    let serving = office.serve();
+    let driver = Person::joined(&office.link, "driver");
+    driver.enrol(&office);
+    let firm = call(&office, &[]);
+    serving.kill();
+    keep_copy(&office, "copy");
+    // That release counted no changes.
+    fs::remove_file(office.place.path("copy/last-change")).unwrap();
+    let url = format!("sqlite:{}", text(&office.place.path("copy/office.sqlite")));
+    let mut store = SqliteConnection::connect(&url).await.unwrap();
+    sqlx::query("PRAGMA user_version = 0").execute(&mut store).await.unwrap();
+    store.close().await.unwrap();
+
+    put_back(&office, "copy");
+    assert_refused(&office);
+    office.place.refused(0, &["store", "forget"]);
+    let _serving = office.serve();
+    let held = shown(&office, &firm, |booking| booking["needs_clerk"] == true).await;
+    assert_eq!([&held["car"], &held["alerts"][0]["code"]], [&firm["car"], &"booking_has_car".into()]);
+    assert_eq!(office.run(&["desk", "cancel", id(&firm)])["is_ride_lost"], true);
 }

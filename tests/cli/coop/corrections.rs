@@ -80,6 +80,7 @@ async fn a_claim_waits_for_a_clerk_who_corrects_the_mistyped_sum() {
     office.place.refused(1, &["coop", "desk", "correct", id, "--total", "1.00", "--extra", "2.00"]);
     let proposed = office.run(&["desk", "correct", id, "--total", "5.30", "--extra", "2.00"]);
     assert_eq!(proposed["settlement"]["proposed"]["extras"], 200);
+    driver.until(&job, |ride| ride["correction_asked"]["by_coop"] == true).await;
     accept_when_asked(&driver, &job, 530).await;
     // A list shows what the desk has stored, so the desk has followed the ride by itself.
     let listed = async || json!(printed(&office, &["list"]));
@@ -94,7 +95,30 @@ async fn a_claim_waits_for_a_clerk_who_corrects_the_mistyped_sum() {
         assert_eq!(office.run(&[&["desk"], answer].concat())["needs_clerk"], false);
     }
     assert!(printed(&office, &["show", id]).contains("7.30 USD, corrected"));
-    assert_eq!(office.run(&["audit"]).to_string().matches("proposed_correction").count(), 1);
+
+    assert!(
+        office
+            .place
+            .refused(1, &["coop", "desk", "correct", id, "--total", "0", "--extra", "0"])
+            .contains("--sure")
+    );
+    office.run(&["desk", "correct", id, "--total", "6.80"]);
+    office.run(&["desk", "decline", id]);
+    let log = office.run(&["audit"])["items"].take();
+    let with_sums = log.as_array().unwrap().iter().rev().filter_map(|entry| {
+        Some((entry["action"].as_str()?, entry["message"]["args"]["sum"]["amount"].as_u64()?))
+    });
+    assert_eq!(
+        with_sums.collect::<Vec<_>>(),
+        [
+            ("declined_bill", 830),
+            ("proposed_correction", 530),
+            ("declined_correction", 630),
+            ("accepted_correction", 730),
+            ("proposed_correction", 680),
+            ("withdrew_correction", 680)
+        ]
+    );
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -131,7 +155,7 @@ async fn a_clerk_corrects_and_agrees_on_the_staff_page() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_rider_corrects_a_booked_ride_through_its_own_node() {
-    let (office, _serving, driver) = taximeter_coop("rider-corrects");
+    let (office, serving, driver) = taximeter_coop("rider-corrects");
     let mut rider = Person::joined(&office.link, "rider");
     let booked = rider.run(&[&["ride", "request", "--pickup-at", "+31m"], &TRIP[..]].concat());
     let id = &booked["booking_id"].as_str().unwrap()[..8];
@@ -166,6 +190,14 @@ async fn a_rider_corrects_a_booked_ride_through_its_own_node() {
     let (api, path) = (rider.api().await, format!("{ride}/correction-proof"));
     let proof = api.file_at(&path, "application/octet-stream", DEADLINE).await.expect("a file");
     assert!(hailmesh_wire::CorrectionProof::decode(&proof).is_ok());
+
+    office.run(&["backup", "backup"]);
+    serving.kill();
+    std::fs::remove_dir_all(office.place.home("relay")).unwrap();
+    std::fs::rename(office.place.path("backup"), office.place.home("relay")).unwrap();
+    let _serving = office.serve();
+    let refusal = api.post::<Value>(&format!("{ride}/confirm-refund"), &json!({})).await.unwrap_err();
+    assert!(refusal.message.contains("no longer has this ride"), "{}", refusal.message);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -203,6 +235,9 @@ async fn a_correction_outlasts_an_erasure_a_restart_and_a_backup() {
     std::fs::rename(office.place.path("backup"), office.place.home("relay")).unwrap();
     let _serving = office.serve();
     is_kept();
+    assert!(printed(&office, &["show", id]).contains("restored without this ride"));
+    let late = office.place.refused(1, &["coop", "desk", "correct", id, "--total", "5.30"]);
+    assert!(late.contains("settle it with the driver"), "{late}");
     office.run(&["desk", "show", id, "--receipt", "ride.receipt"]);
     let proven = office.place.json(0, &["verify", "ride.receipt"]);
     assert_eq!([&proven["owed"]["amount"], &proven["balance"]["sum"]["amount"]], [630, 200]);

@@ -11,7 +11,7 @@ use hailmesh_wire::SigningKey;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use super::health::doctor;
+use super::health::{doctor, with_map_in_utc};
 use super::office::{Office, answer};
 use super::people::{Person, path_of, until};
 use crate::far_car::{VILLAGE, import_region};
@@ -439,6 +439,21 @@ async fn the_time_zone_is_that_of_the_file_or_else_the_machines() {
     }
     fs::write(&file, format!("time_zone = \"Lisbon\"\n{without}")).unwrap();
     assert!(office.place.refused(7, &["coop", "desk", "list"]).contains("such as Europe/Lisbon"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn times_of_day_are_refused_while_the_zone_does_not_fit_the_map() {
+    let office = with_map_in_utc("misfit");
+    assert_eq!(doctor(&office, "time zone"), "failed");
+    let serving = office.serve();
+    serving.wait_line("does not fit the town");
+    let at_nine = ["coop", "desk", "book", "--from", FROM, "--to", TO, "--pickup-at", "tomorrow 09:00"];
+    assert!(office.place.refused(1, &at_nine).contains("set time_zone in coop.toml"));
+    assert_eq!(post(&office, BOOKINGS_PATH, &question(1, 600)).await, "422 booking_zone_misfit");
+    assert_eq!(call(&office, &["--pickup-at", "+3h"])["state"], "noted");
+    office.move_to_new_york();
+    assert_eq!(office.place.json(0, &at_nine)["state"], "noted");
+    assert_eq!(post(&office, BOOKINGS_PATH, &question(1, 600)).await, "200 noted");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

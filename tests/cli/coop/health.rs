@@ -17,6 +17,13 @@ use crate::process::{Node, text, texts};
 
 /// A co-op whose profile names a map.
 pub(super) fn with_map(network: &str) -> Office {
+    let office = with_map_in_utc(network);
+    office.move_to_new_york();
+    office
+}
+
+/// A co-op whose map is of New York, and whose time zone is UTC.
+pub(super) fn with_map_in_utc(network: &str) -> Office {
     let office = Office::init(network);
     let ends = [(1, 407_580_000, -739_855_000), (2, 407_590_000, -739_855_000)];
     let extract = sample::extract(&ends, &[(&[1, 2], &[("highway", "residential"), ("name", "Elm Street")])]);

@@ -16,6 +16,7 @@ mod backups;
 mod copies;
 mod corrections;
 pub(crate) mod desk;
+mod edits;
 mod faults;
 mod fleet;
 mod headless;

@@ -41,6 +41,14 @@ impl Office {
         Self { place, link: link.unwrap_or_else(|| panic!("no link:\n{out}{err}")), relays }
     }
 
+    /// Gives the co-op the zone of the tests' maps.
+    pub(crate) fn move_to_new_york(&self) {
+        let draft = self.place.home("relay").join("coop.toml");
+        let written = std::fs::read_to_string(&draft).unwrap();
+        std::fs::write(draft, written.replace("\ntime_zone = ", "\ntime_zone = 'America/New_York' # "))
+            .unwrap();
+    }
+
     /// Signs a profile whose cars charge by the taximeter.
     pub(crate) fn prescribe_taximeters(&self) {
         let draft = self.place.home("relay").join("coop.toml");

@@ -206,7 +206,10 @@ impl DeskClient {
         ride: RideId,
         action: Option<RideAction>,
     ) -> Result<Option<RideReply>, Error> {
-        self.post_ride(ride, action, None).await.map_err(|error| Error::WrongState(error.message()))
+        self.post_ride(ride, action, None).await.map_err(|error| {
+            let is_lost = error.message().code == BookingRefusal::Unknown.message().code;
+            Error::WrongState(if is_lost { BookingRefusal::RideLost.into() } else { error.message() })
+        })
     }
 
     /// Has the desk sign and file a complaint. Once the desk has erased the booking, it goes without a signature.

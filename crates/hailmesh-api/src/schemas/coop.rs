@@ -107,7 +107,8 @@ pub struct MemberJson {
     pub vehicle: Option<MemberVehicleJson>,
     /// When the credential ends, unless it is renewed.
     pub credential_until: Option<String>,
-    /// When the first of licence and insurance ends.
+    /// The last day of the licence or the insurance, whichever ends first, as the end of that day in UTC. The papers
+    /// count until that day ends in the town.
     pub papers_end: Option<String>,
     /// Whether the licence or the insurance ends within two weeks.
     pub ends_soon: bool,

@@ -9,7 +9,7 @@ use hailmesh_coop::booking::{
     Member, Quote, Source,
 };
 use hailmesh_coop::{Profile, Refusal, Sealed};
-use hailmesh_types::{Class, Duration};
+use hailmesh_types::{Class, Duration, Timestamp};
 use serde_json::{Value, json};
 
 use crate::story::Party;
@@ -49,7 +49,12 @@ impl TestDesk {
             _ => {
                 let sealed: Sealed<BoardQuestion> = serde_json::from_str(&body).unwrap();
                 let car = BookedCar { plate: "T 1".to_owned(), ..BookedCar::default() };
-                let member = Member { identity: sealed.signer, class: Class::STANDARD, car };
+                let member = Member {
+                    identity: sealed.signer,
+                    class: Class::STANDARD,
+                    car,
+                    papers_end: Timestamp::MAX,
+                };
                 (200, json!(self.desk.answer(now(), &member, &sealed.open().unwrap().unwrap())))
             }
         };

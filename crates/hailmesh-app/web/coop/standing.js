@@ -20,7 +20,7 @@ export function standingScreen() {
   }
   if (standing === "stranger") return enrolScreen();
   // A credential also ends while the papers count, if it is not renewed.
-  const hasPapers = !end || Date.parse(end) > now();
+  const hasPapers = !end || (standing !== "ended" && Date.parse(end) > now());
   const content = standing === "revoked" ? revoked(member, name) : hasPapers ? lapsed(name) : ended(end, name);
   return { chip: t("Riders do not see you"), page: content };
 }

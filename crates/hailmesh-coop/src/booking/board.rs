@@ -25,13 +25,19 @@ pub struct Member {
     pub class: Class,
     /// The vehicle.
     pub car: BookedCar,
+    /// The last moment of its licence or insurance, whichever ends first.
+    pub papers_end: Timestamp,
 }
 
 impl Member {
-    /// The member with this key and this vehicle.
+    /// The member with this key, this vehicle and this end of its papers.
     #[must_use]
-    pub fn new(identity: PublicKey, Vehicle { class, plate, model, colour }: Vehicle) -> Self {
-        Self { identity, class, car: BookedCar { plate, model, colour } }
+    pub fn new(
+        identity: PublicKey,
+        Vehicle { class, plate, model, colour }: Vehicle,
+        papers_end: Timestamp,
+    ) -> Self {
+        Self { identity, class, car: BookedCar { plate, model, colour }, papers_end }
     }
 }
 
@@ -83,7 +89,7 @@ impl Desk {
         }
         let of_class =
             self.open.range((member.class, now, FIRST_ID)..).take_while(|(class, ..)| *class == member.class);
-        let mut open = of_class.skip(question.skip).filter_map(|(.., id)| self.get(*id)?.listing());
+        let mut open = of_class.skip(question.skip).filter_map(|(.., id)| self.get(*id)?.listing(member));
         Board {
             verdicts,
             open: open.by_ref().take(PAGE_SIZE).collect(),
@@ -128,6 +134,7 @@ impl Booking {
         }
         let quote = &self.status.quote;
         let fits = member.class == self.order.class
+            && self.status.pickup_at <= member.papers_end
             && (promise.from, promise.until) == Promise::window(self.status.pickup_at, quote)
             && (quote.min_fare..=quote.max_fare).contains(&promise.fare);
         let state = match self.status.state {
@@ -147,7 +154,7 @@ impl Booking {
         state
     }
 
-    fn listing(&self) -> Option<OpenBooking> {
+    fn listing(&self, member: &Member) -> Option<OpenBooking> {
         let (order, quote) = (&self.order, &self.status.quote);
         Some(OpenBooking {
             id: self.status.id,
@@ -159,6 +166,7 @@ impl Booking {
             seats: order.seats,
             features: order.features,
             quote: quote.clone(),
+            is_after_papers: self.status.pickup_at > member.papers_end,
         })
     }
 }

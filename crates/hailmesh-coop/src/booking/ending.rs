@@ -57,6 +57,12 @@ impl SettlingCar {
         self.corrections.asked.is_none() && self.corrections.proposed.is_some()
     }
 
+    /// Whether the driver asks by a correction, and not by a claim.
+    #[must_use]
+    pub const fn is_correcting(&self) -> bool {
+        self.corrections.asked.is_some()
+    }
+
     /// The action that proposes a correction to this car's driver.
     #[must_use]
     pub fn proposal(&self, correction: Correction) -> Action {

@@ -134,6 +134,9 @@ pub struct OpenBooking {
     pub features: u32,
     /// Its figures and prices.
     pub quote: Quote,
+    /// Whether the pickup is after the end of the papers of the member who has asked.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_after_papers: bool,
 }
 
 /// How a promise stands at the desk.

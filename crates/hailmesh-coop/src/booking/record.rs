@@ -5,7 +5,7 @@ use hailmesh_types::{Cell, Duration, GeoPoint, PublicKey, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::alert::{BookingAlert, RaisedAlert};
-use super::order::{BookingId, Order, Quote, Source};
+use super::order::{BookingId, Order, Place, Quote, Source};
 use super::promise::{Promise, PromiseState};
 use super::status::{BookingNews, BookingState, BookingStatus};
 use super::times::{self, LATE_MAX, REMINDER_LEAD_TIME, SEARCH_TIME};
@@ -41,6 +41,9 @@ pub struct Booking {
     /// Whether the rider reads the ride's messages and bills (P31.14).
     #[serde(default)]
     pub rider_follows: bool,
+    /// The destination that the present driver has accepted in place of the order's, which the quote is for.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) changed_destination: Option<Place>,
     /// Why the desk sends no car: the passenger may have one that the desk does not follow.
     pub(super) hold: Option<BookingAlert>,
     /// The identity of the last driver who was bound.
@@ -156,6 +159,7 @@ impl Booking {
             acknowledged_alerts: 0,
             is_restored: false,
             rider_follows: false,
+            changed_destination: None,
             hold: None,
             driver: None,
             earlier_rides: Vec::new(),
@@ -188,6 +192,12 @@ impl Booking {
         self.is_reminded = now + REMINDER_LEAD_TIME >= status.pickup_at;
         self.attempt.iter_mut().for_each(|attempt| attempt.started = attempt.started.min(now));
         self.set_phase(AttemptPhase::Ending);
+    }
+
+    /// The destination that is in force.
+    #[must_use]
+    pub fn destination(&self) -> &Place {
+        self.changed_destination.as_ref().unwrap_or(&self.order.to)
     }
 
     /// Every ride that the desk's node has had for the booking.
@@ -301,6 +311,7 @@ impl Booking {
         self.deadline = self.deadline.max(now + SEARCH_TIME);
         self.status.state = if was_firm { BookingState::Searching } else { BookingState::Noted };
         (self.status.car, self.status.fare) = (None, None);
+        self.changed_destination = None;
         self.status.quote.is_by_taximeter = self.order.allows_taximeter;
         self.tell(now, why);
         // A restored desk cannot cancel that driver's ride, and the passenger may be on board.

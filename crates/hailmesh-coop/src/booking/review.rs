@@ -7,7 +7,7 @@ use hailmesh_types::{Message, PublicKey, Timestamp};
 use super::alert::BookingAlert;
 use super::board::Member;
 use super::desk::Desk;
-use super::order::{BookingId, Order, Quote, Source};
+use super::order::{BookingId, Order, Place, Quote, Source};
 use super::promise::PromiseState;
 use super::record::{AttemptPhase, Booking};
 use super::refusal::BookingRefusal;
@@ -22,8 +22,8 @@ pub struct Conditions {
     pub profile: Profile,
     /// The profile's prices.
     pub prices: PriceList,
-    /// The members that are not revoked, each with the end of its papers.
-    pub members: BTreeMap<PublicKey, (Member, Timestamp)>,
+    /// The members that are not revoked.
+    pub members: BTreeMap<PublicKey, Member>,
     /// The former members whose personal details are erased.
     pub erased: BTreeSet<PublicKey>,
     /// The town's time zone, unless its setting is invalid.
@@ -88,6 +88,15 @@ impl Desk {
             Ok(())
         })??;
         Ok(())
+    }
+
+    /// Notes the destination that driver and desk have agreed on during the booking's ride.
+    pub fn note_destination(&mut self, id: BookingId, to: Place) {
+        let point = |place: &Place| place.waypoint().ok().map(|waypoint| waypoint.point.0);
+        // The node erases the names of places, and must not take that of a known one with it.
+        if self.get(id).is_some_and(|booking| point(booking.destination()) != point(&to)) {
+            let _known = self.change(id, |booking| booking.changed_destination = Some(to));
+        }
     }
 
     /// The passenger agrees to today's prices, up to `max_fare`.
@@ -181,7 +190,7 @@ impl Booking {
                 self.raise(BookingAlert::DriverRevoked);
             }
             Some(_) if self.status.state == BookingState::InProgress => {}
-            Some((member, _)) if is_firm => {
+            Some(member) if is_firm => {
                 // The signed ride names the old vehicle, so it is agreed anew.
                 if self.status.car.as_ref().is_some_and(|car| car.plate != member.car.plate) {
                     self.lose_driver(now, BookingNews::DriverWithdrew);
@@ -189,12 +198,12 @@ impl Booking {
                 }
             }
             // Papers that last until the pickup count whatever the clock says.
-            Some((member, papers_end))
-                if member.class != self.order.class || *papers_end < now.min(self.status.pickup_at) =>
+            Some(member)
+                if member.class != self.order.class || member.papers_end < now.min(self.status.pickup_at) =>
             {
                 self.lose_driver(now, BookingNews::DriverWithdrew);
             }
-            Some((member, _)) => {
+            Some(member) => {
                 if self
                     .status
                     .car

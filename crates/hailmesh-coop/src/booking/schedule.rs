@@ -110,6 +110,8 @@ impl Schedule {
         let has_features = car.features.contains(Features::from_bits(booking.features));
         if car.class != booking.class || car.seats.get() < booking.seats || !has_features {
             Err(BookingRefusal::VehicleUnfit)
+        } else if booking.is_after_papers {
+            Err(BookingRefusal::PapersEnd)
         } else if fare > booking.quote.max_fare {
             Err(BookingRefusal::FareTooHigh)
         } else if others.clone().filter(|promise| promise.state.is_open()).count() >= PROMISES_MAX {

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use hailmesh_coop::booking::{Booking, BookingId, BookingNews, BookingRefusal, BookingState, Desk, Write};
+use hailmesh_types::{Amount, Currency, Money};
 use serde_json::json;
 
 use super::DeskService;
@@ -18,6 +19,26 @@ pub(super) struct ClerkAct {
     pub(super) office: Office,
     pub(super) action: Action,
     pub(super) booking: BookingId,
+    pub(super) detail: AuditDetail,
+}
+
+impl ClerkAct {
+    /// An act whose entry names only its booking.
+    pub(super) fn new(office: Office, action: Action, booking: BookingId) -> Self {
+        Self { office, action, booking, detail: AuditDetail::Booking { booking: short_id(booking) } }
+    }
+
+    /// The same with the sum that it is about, in minor units. Without a ride, that sum is a fee.
+    pub(super) fn with_sum(self, minor: u64, currency: Currency, took_place: bool) -> Self {
+        let booking = short_id(self.booking);
+        let sum = Money { amount: Amount::from_minor(minor).unwrap_or(Amount::MAX), currency };
+        let detail = if took_place {
+            AuditDetail::BookingSum { booking, sum }
+        } else {
+            AuditDetail::BookingFee { booking, sum }
+        };
+        Self { detail, ..self }
+    }
 }
 
 impl DeskService {
@@ -56,8 +77,8 @@ impl DeskService {
         // In a task, which a caller who hangs up does not interrupt.
         let writing = tokio::spawn(async move {
             let mut tx = logged.as_ref().map_or(&office, |act| &act.office).begin_write().await?;
-            if let Some(ClerkAct { action, booking, .. }) = logged {
-                tx.log(now(), action, Some(AuditDetail::Booking { booking: short_id(booking) })).await?;
+            if let Some(ClerkAct { action, detail, .. }) = logged {
+                tx.log(now(), action, Some(detail)).await?;
             }
             for write in writes {
                 match write {

@@ -35,9 +35,11 @@ pub enum ClerkAction {
         /// The number of its alerts.
         alerts: Option<usize>,
     },
-    /// Replace the booking's order.
+    /// Change those fields of the booking's order in which two orders differ.
     Edit {
-        /// The new order.
+        /// The order that the clerk has begun with; without it, the present one.
+        seen: Option<Box<Order>>,
+        /// The same with the clerk's changes.
         order: Box<Order>,
     },
     /// Price the booking again.
@@ -84,7 +86,7 @@ impl DeskService {
     /// `clerk` is the office that acts under the clerk's name.
     pub(crate) async fn act(&self, clerk: Office, id: BookingId, action: ClerkAction) -> Result<()> {
         let amount = |minor| Amount::from_minor(minor).map_err(OfficeError::invalid);
-        let act = |action| ClerkAct { office: clerk, action, booking: id };
+        let act = |action| ClerkAct::new(clerk.clone(), action, id);
         match action {
             ClerkAction::Cancel { fee } => {
                 if self.show(id).await?.ride.cancel_fee > Some(fee) {
@@ -99,29 +101,23 @@ impl DeskService {
                 self.change_as(act(AuditAction::AcknowledgedBooking), change).await?;
                 self.messages_read.lock().await.insert(id, messages);
             }
-            ClerkAction::Edit { mut order } => {
-                self.phones().clean(&mut order).map_err(OfficeError::invalid)?;
-                let quote = self.quote(&order).await?;
-                let change = |desk: &mut Desk| {
-                    desk.edit(now(), id, *order, quote).map_err(OfficeError::invalid)?;
-                    self.office.review_time_zone(desk);
-                    Ok(())
-                };
-                self.change_as(act(AuditAction::EditedBooking), change).await?;
+            ClerkAction::Edit { seen, order } => {
+                self.edit(clerk.clone(), id, seen.as_deref(), &order).await?
             }
             ClerkAction::Requote { max_fare } => {
                 let change = |desk: &mut Desk| Ok(desk.requote(id, &self.office.price_list(), max_fare)?);
                 self.change_as(act(AuditAction::RequotedBooking), change).await?;
             }
             ClerkAction::Erase => self.erase(act(AuditAction::ErasedBooking)).await?,
-            ClerkAction::AcceptBill { total } => {
-                self.accept(act(AuditAction::AcceptedBill), amount(total)?).await?;
-            }
-            ClerkAction::DeclineBill => self.decline(act(AuditAction::DeclinedBill)).await?,
+            ClerkAction::AcceptBill { total } => self.accept(clerk.clone(), id, amount(total)?).await?,
+            ClerkAction::DeclineBill => self.decline(clerk.clone(), id).await?,
             ClerkAction::Correct { total, extras, took_place, sure } => {
                 let mut correction = Correction::new(amount(total)?);
                 (correction.extras, correction.took_place) = (extras.map(amount).transpose()?, took_place);
-                self.correct(act(AuditAction::ProposedCorrection), correction, sure).await?;
+                let currency = self.booking_to_settle(id).await?.status.quote.currency;
+                let act =
+                    act(AuditAction::ProposedCorrection).with_sum(total, currency, took_place != Some(false));
+                self.correct(act, correction, sure).await?;
             }
             ClerkAction::Say { text } => {
                 let text = Text::new(visible(&text)).map_err(OfficeError::invalid)?;
@@ -131,7 +127,9 @@ impl DeskService {
             ClerkAction::Change { to, total } => {
                 let (ride, route) = self.new_route(id, &to).await?;
                 let change = RouteCommand::Change(ride, route, amount(total)?);
-                self.execute(act(AuditAction::ChangedDestination), change).await?;
+                let currency = self.booking(id).await?.status.quote.currency;
+                self.execute(act(AuditAction::ChangedDestination).with_sum(total, currency, true), change)
+                    .await?;
             }
         }
         self.step_due.notify_one();

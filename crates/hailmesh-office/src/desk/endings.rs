@@ -1,6 +1,9 @@
 //! Ended bookings follow their rides, and clerks settle them with the drivers (P35).
 
-use hailmesh_coop::booking::{BookingId, Desk, ProposedEnding, RidersAnswer, SettlingCar};
+use hailmesh_coop::booking::{
+    Booking, BookingId, BookingNews, BookingState, Desk, ProposedEnding, RidersAnswer, Settlement,
+    SettlingCar,
+};
 use hailmesh_coop::watcher::RideReport;
 use hailmesh_node::market::codes::Refusal;
 use hailmesh_node::market::{Action, Correction};
@@ -12,7 +15,8 @@ use super::changes::ClerkAct;
 use super::clerk::refused;
 use super::rides::report;
 use crate::error::{OfficeError, Result};
-use crate::now;
+use crate::messages::{Action as AuditAction, DeskRefusal};
+use crate::{Office, now};
 
 impl DeskService {
     /// Brings an ended booking up to date, and returns the reports of its rides. There are none once it is final.
@@ -40,31 +44,84 @@ impl DeskService {
         Ok(reports)
     }
 
-    /// Agrees to a bill, a claim or a correction.
-    pub(super) async fn accept(&self, act: ClerkAct, total: Amount) -> Result<()> {
-        let action = match self.car_to_answer(act.booking).await? {
-            Some(car) => car.acceptance(total),
-            None => Action::AcceptFare(self.ride_of(act.booking).await?, total),
+    /// Whether an ended booking has had a car whose ride the node lacks, as after a restore.
+    pub(super) async fn is_ride_lost(&self, booking: &Booking) -> bool {
+        let status = &booking.status;
+        let has_had_car = status.settlement.is_some()
+            || status.state == BookingState::Completed
+            || status.news.last() == Some(&BookingNews::ContactLost)
+            || booking.unreached_driver().is_some();
+        let Some(account) = self.account().ok().filter(|_| status.state.is_over() && has_had_car) else {
+            return false;
         };
+        for ride in booking.settling_rides() {
+            if !matches!(report(account.node(), ride).await, Ok(None)) {
+                return false;
+            }
+        }
+        true
+    }
+
+    /// A booking as it stands now, unless the node can sign nothing more for it.
+    pub(super) async fn booking_to_settle(&self, id: BookingId) -> Result<Booking> {
+        self.follow_ending(id).await?;
+        let booking = self.booking(id).await?;
+        if self.is_ride_lost(&booking).await {
+            Err(OfficeError::conflict(DeskRefusal::RideLost))
+        } else {
+            Ok(booking)
+        }
+    }
+
+    /// Agrees to a bill, a claim or a correction.
+    pub(super) async fn accept(&self, clerk: Office, id: BookingId, total: Amount) -> Result<()> {
+        let status = self.booking_to_settle(id).await?.status;
+        let car = self.car_to_answer(id).await?;
+        let action = match car {
+            Some(car) => car.acceptance(total),
+            None => Action::AcceptFare(self.ride_of(id).await?, total),
+        };
+        let is_correction = car.is_some_and(|car| car.is_correcting());
+        let logged = if is_correction { AuditAction::AcceptedCorrection } else { AuditAction::AcceptedBill };
+        let took_place =
+            status.settlement.and_then(|settlement| settlement.asked).is_none_or(|asked| asked.took_place);
+        let act = ClerkAct::new(clerk, logged, id).with_sum(total.minor(), status.quote.currency, took_place);
         self.sign_for_passenger(act, action).await
     }
 
     /// Refuses a bill, a claim or a correction, or else withdraws the desk's own correction.
-    pub(super) async fn decline(&self, act: ClerkAct) -> Result<()> {
-        let id = act.booking;
-        if self.ending_for_rider(id).await?.is_some() {
+    pub(super) async fn decline(&self, clerk: Office, id: BookingId) -> Result<()> {
+        let booking = self.booking_to_settle(id).await?;
+        let currency = booking.status.quote.currency;
+        let act = |action, sum: Option<(u64, bool)>| {
+            let act = ClerkAct::new(clerk, action, id);
+            match sum {
+                Some((total, took_place)) => act.with_sum(total, currency, took_place),
+                None => act,
+            }
+        };
+        let sum_of = |ending: Option<ProposedEnding>| ending.map(|ending| (ending.total, ending.took_place));
+        if let Some(ending) = self.ending_for_rider(id).await? {
+            let act = act(AuditAction::WithdrewCorrection, sum_of(Some(ending)));
             return self.change_as(act, |desk| Ok(desk.note_clerks_ending(id, None, None)?)).await;
         }
         let Some(car) = self.car_to_answer(id).await? else {
+            let bill = self.exchange(&booking).await.and_then(|exchange| exchange.bill);
+            let act = act(AuditAction::DeclinedBill, bill.map(|bill| (bill.total, true)));
             return self.execute(act, Action::Decline(self.ride_of(id).await?)).await;
         };
-        let asked = self.booking(id).await?.status.settlement.and_then(|settlement| settlement.asked);
+        let Settlement { asked, proposed, .. } = booking.status.settlement.unwrap_or_default();
         if let Some(refusal) = car.refusal() {
             self.account()?.node().execute(refusal).await.map_err(refused)?;
         }
-        // A withdrawal of the desk's own correction is no answer to the claim.
-        let declined = asked.filter(|_| !car.withdraws());
-        self.change_as(act, |desk| Ok(declined.map_or(Ok(()), |it| desk.decline_sum(id, it.total))?)).await
+        if car.withdraws() {
+            // That is no answer to the claim.
+            return self.change_as(act(AuditAction::WithdrewCorrection, sum_of(proposed)), |_| Ok(())).await;
+        }
+        let logged =
+            if car.is_correcting() { AuditAction::DeclinedCorrection } else { AuditAction::DeclinedBill };
+        let decline = |desk: &mut Desk| Ok(asked.map_or(Ok(()), |asked| desk.decline_sum(id, asked.total))?);
+        self.change_as(act(logged, sum_of(asked)), decline).await
     }
 
     /// Proposes how the ride has really ended. The node says why if it is too early or too late for that. A higher sum goes

@@ -1,6 +1,7 @@
 //! The running desk (P31): the pure [`Desk`], its rows in the store, and the node that has its rides.
 //!
 //! * `changes`: makes each change durable; `questions`: books and takes promises; `clerk`: all else that clerks do.
+//! * `edit`: merges a clerk's edit into an order, and names what it has changed.
 //! * `rides`: drives the node; `pushes`: notifies riders and members; `views`: what people see.
 //! * `endings`: follows the rides of ended bookings, and settles them with their drivers.
 //! * `ride_access`: lets the rider of a booking take part in its ride; `times`: expected and recorded drives.
@@ -9,6 +10,7 @@
 mod changes;
 mod clerk;
 mod clerks_ending;
+mod edit;
 mod endings;
 mod phone;
 mod pickup_time;
@@ -31,7 +33,8 @@ use hailmesh_site::LocalSite;
 use tokio::sync::{Mutex, Notify, watch};
 
 use crate::error::{OfficeError, Result};
-use crate::{Office, random};
+use crate::messages::DeskRefusal;
+use crate::{Office, random, zone_misfit};
 pub use clerk::{ACTOR_HEADER, ClerkAction};
 pub use pickup_time::{PickupTime, TimeReading};
 pub use views::ClerkBooking;
@@ -110,6 +113,13 @@ impl DeskService {
     /// Hands bookings over to the node, and sends pushes. It never returns.
     pub async fn run(&self) {
         tokio::join!(self.run_rides(), self.run_pushes());
+    }
+
+    /// Why times of day cannot be booked: the town's time zone does not fit the map.
+    pub(crate) async fn zone_misfit(&self) -> Option<DeskRefusal> {
+        let map = self.account().ok()?.map().open().await.map?;
+        zone_misfit(&self.office.dir, map.about().middle())?;
+        Some(DeskRefusal::ZoneMisfit { zone: self.office.time_zone_name().ok()? })
     }
 
     fn phones(&self) -> phone::PhoneReader {

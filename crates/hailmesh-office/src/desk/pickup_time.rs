@@ -86,6 +86,12 @@ fn time_of_day(text: &str) -> Option<Time> {
 }
 
 impl PickupTime {
+    /// Whether the time is one of the town's clocks.
+    #[must_use]
+    pub const fn needs_zone(self) -> bool {
+        !matches!(self, Self::Exact(_) | Self::After(_))
+    }
+
     /// Converts the time by the desk's offsets.
     #[must_use]
     pub fn read(self, now: Timestamp, clock: &TownClock) -> TimeReading {

@@ -59,11 +59,13 @@ impl DeskService {
         let question = checked.map_err(OfficeError::invalid)?;
         let mut tx = self.office.begin_read().await?;
         let record = tx.record_of(&sealed.signer).await?;
+        let zone = tx.zone();
         tx.commit().await?;
-        let Some(record) = record.filter(|it| it.state(now()) == MemberState::Member) else {
+        let Some(record) = record.filter(|it| it.state(now(), &zone) == MemberState::Member) else {
             return Ok(None);
         };
-        let member = Member::new(sealed.signer, record.form.vehicle);
+        let papers_end = record.papers_end(&zone);
+        let member = Member::new(sealed.signer, record.form.vehicle, papers_end);
         self.subscribe_member(member.identity, question.push.as_ref()).await;
         let board = self.with_desk(|desk| desk.answer(now(), &member, &question)).await?;
         Ok(Some(Board { followed: self.followed_rides(member.identity).await.unwrap_or_default(), ..board }))
@@ -82,6 +84,10 @@ impl DeskService {
         if self.with_desk(|desk| desk.get(booking).is_some()).await? {
             return Ok(());
         }
+        // A rider's node has turned a time of day into an instant by the desk's offsets.
+        if source != Source::Clerk && question.known.is_none() && self.zone_misfit().await.is_some() {
+            return Err(BookingRefusal::ZoneMisfit.into());
+        }
         let quote = self.quote(&question.order).await?;
         let cars = self.office.count_members(now()).await?;
         let take = |desk: &mut Desk| {
@@ -94,7 +100,7 @@ impl DeskService {
             })
         };
         match clerk {
-            Some(office) => self.change_as(ClerkAct { office, action: Action::Booked, booking }, take).await,
+            Some(office) => self.change_as(ClerkAct::new(office, Action::Booked, booking), take).await,
             None => self.with_desk(take).await?,
         }
     }

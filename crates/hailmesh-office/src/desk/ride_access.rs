@@ -168,7 +168,7 @@ impl DeskService {
 
     /// Pushes a new message or bill to a rider. The driver's node does not, because the desk's node answers it.
     pub(super) async fn push_from_driver(&self, booking: &Booking, pushed: &mut Pushed) -> Result<()> {
-        let Some(exchange) = self.exchange(&mut booking.clone()).await else { return Ok(()) };
+        let Some(exchange) = self.exchange(booking).await else { return Ok(()) };
         let messages = exchange.messages.iter().filter(|message| !message.own).count();
         let before =
             std::mem::replace(pushed, Pushed { messages, bill: exchange.bill.map(|bill| bill.total) });

@@ -5,12 +5,13 @@ use std::time::Duration;
 
 use hailmesh_account::Account;
 use hailmesh_coop::News;
-use hailmesh_coop::booking::{Booking, BookingId, Conditions, Member, RETENTION_TIME};
+use hailmesh_coop::booking::{Booking, BookingId, BookingState, Conditions, Member, Place, RETENTION_TIME};
 use hailmesh_coop::watcher::RideReport;
 use hailmesh_node::contacts::EndedRides;
 use hailmesh_node::market::RideId;
 use hailmesh_node::market::journal::SecretSeed;
 use hailmesh_node::{NodeError, NodeHandle, PeerId};
+use hailmesh_wire::RideState;
 use sqlx::Row as _;
 use tokio::time::{Instant, timeout};
 
@@ -107,7 +108,14 @@ impl DeskService {
         self.estimate_nearest_cars(node).await?;
         let rides = self.with_desk(|desk| desk.live_rides().collect()).await?;
         let mut reports = reports(node, rides).await.map_err(OfficeError::node)?;
-        // Before a booking counts as ended, the store has its receipt.
+        // Before a booking counts as ended, the store has its destination and its receipt.
+        let driven = self.with_desk(|desk| {
+            let with_car = desk.bookings().filter(|booking| booking.has_car());
+            with_car.map(|booking| booking.status.id).collect::<Vec<_>>()
+        });
+        for id in driven.await? {
+            self.follow_destination(id).await?;
+        }
         progress.receipts.add_ended(reports.values().map(|report| &report.view));
         self.copy_receipts(node, &mut progress.receipts).await?;
         let advanced = self.with_desk(|desk| {
@@ -160,6 +168,20 @@ impl DeskService {
         Ok(())
     }
 
+    /// Stores the destination of a booking's ride, if its driver has accepted a change.
+    pub(super) async fn follow_destination(&self, id: BookingId) -> Result<()> {
+        let ride = self.with_desk(|desk| {
+            desk.get(id)
+                .filter(|booking| booking.has_car() || booking.status.state == BookingState::Completed)?
+                .ride()
+        });
+        let Some(ride) = ride.await? else { return Ok(()) };
+        let Ok(route) = self.account()?.node().itinerary(ride).await else { return Ok(()) };
+        let Some(to) = route.to.filter(|_| route.proof.is_some()) else { return Ok(()) };
+        let to = Place { lat: to.point.0.lat(), lon: to.point.0.lon(), label: to.label.0.to_string() };
+        self.with_desk(|desk| desk.note_destination(id, to)).await
+    }
+
     /// Gives a firm ride its live link.
     async fn share_ride(&self, account: &Account, booking: &Booking) -> Option<()> {
         let ride = booking.ride()?;
@@ -180,13 +202,14 @@ impl DeskService {
              WHERE revoked_for IS NULL OR erased",
         );
         let (mut members, mut erased) = (BTreeMap::new(), BTreeSet::new());
+        let zone = tx.zone();
         for row in rows.fetch_all(&mut *tx.sql).await? {
             let key = store::parsed(&row, "identity")?;
             if row.try_get("erased")? {
                 erased.insert(key);
             } else {
-                let member = Member::new(key, store::form(&row)?.vehicle);
-                members.insert(key, (member, end_of(store::parsed(&row, "papers_end")?)));
+                let papers_end = end_of(store::parsed(&row, "papers_end")?, &zone);
+                members.insert(key, Member::new(key, store::form(&row)?.vehicle, papers_end));
             }
         }
         // The time zone is read later, under the lock of the bookings: one may be made before these are used.
@@ -207,12 +230,14 @@ async fn reports(
     Ok(reports)
 }
 
-/// None if the node does not know the ride.
+/// None if the node does not know the ride, or is a restored copy that cannot know its ending.
 pub(super) async fn report(
     node: &NodeHandle,
     ride: RideId,
 ) -> std::result::Result<Option<RideReport>, NodeError> {
-    let Some(view) = node.ride(ride).await? else { return Ok(None) };
+    let Some(view) = node.ride(ride).await?.filter(|view| view.state != RideState::Unknown) else {
+        return Ok(None);
+    };
     let driver = node.vouched(ride).await?.map(|vouched| vouched.identity);
     Ok(Some(RideReport { view, driver }))
 }

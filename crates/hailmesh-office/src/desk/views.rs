@@ -44,6 +44,10 @@ pub struct ClerkBooking {
     pub alert_count: usize,
     /// Whether the booking comes from a backup, and gets a car only once a clerk acknowledges it.
     pub is_unconfirmed: bool,
+    /// Whether the desk was restored without the booking's ended ride, so that it can neither correct that ride nor
+    /// know a later sum. A list leaves it out.
+    #[serde(default)]
+    pub is_ride_lost: bool,
     /// The quote at today's prices, if members would not drive for the old one.
     pub new_quote: Option<Quote>,
     /// What to check with the caller. A list leaves them out.
@@ -132,7 +136,7 @@ impl DeskService {
     }
 
     pub(crate) async fn show(&self, id: BookingId) -> Result<ClerkBooking> {
-        let _as_stored_without_a_node = self.follow_ending(id).await;
+        let _as_stored_without_a_node = (self.follow_ending(id).await, self.follow_destination(id).await);
         let (booking, mut remarks) = (self.booking(id).await?, Vec::new());
         let status = &booking.status;
         if status.state <= BookingState::Firm {
@@ -147,7 +151,8 @@ impl DeskService {
             remarks.push(DeskRemark::DriverUntold.into());
         }
         remarks.extend(self.whom_to_call(&booking).await);
-        let mut shown = ClerkBooking { remarks, ..self.for_clerk(booking, true).await };
+        let is_ride_lost = self.is_ride_lost(&booking).await;
+        let mut shown = ClerkBooking { remarks, is_ride_lost, ..self.for_clerk(booking, true).await };
         if let Some(ride) = ride.filter(|_| shown.ride.receipt.is_some()) {
             let notes = async { self.account().ok()?.node().notes(ride).await.ok() };
             let files = match notes.await {
@@ -241,9 +246,9 @@ impl DeskService {
         Ok(waiting)
     }
 
-    async fn for_clerk(&self, mut booking: Booking, with_ride: bool) -> ClerkBooking {
+    async fn for_clerk(&self, booking: Booking, with_ride: bool) -> ClerkBooking {
         let (ride, from_driver) = if with_ride {
-            (self.booked_ride(&booking).await, self.exchange(&mut booking).await)
+            (self.booked_ride(&booking).await, self.exchange(&booking).await)
         } else {
             (None, None)
         };
@@ -280,8 +285,9 @@ impl DeskService {
             new_quote: booking.new_quote(&self.office.price_list()),
             remarks: Vec::new(),
             is_call: booking.source == Source::Clerk,
+            is_ride_lost: false,
+            order: Order { to: booking.destination().clone(), ..booking.order },
             status: booking.status,
-            order: booking.order,
             ride: ride.unwrap_or_default(),
             exchange,
         }
@@ -308,8 +314,7 @@ impl DeskService {
         Some(StaffWarning::DriverUnreached { name: member.form.name, serial: member.serial }.into())
     }
 
-    /// It also puts a changed destination into the order.
-    pub(super) async fn exchange(&self, booking: &mut Booking) -> Option<DriverExchange> {
+    pub(super) async fn exchange(&self, booking: &Booking) -> Option<DriverExchange> {
         let (account, ride) = (self.account().ok()?, booking.ride()?);
         let node = account.node();
         let (view, notes) = (node.ride(ride).await.ok()??, node.notes(ride).await.ok()?);
@@ -323,10 +328,6 @@ impl DeskService {
             text: message.text.0,
         });
         let route = node.itinerary(ride).await.ok()?;
-        if let Some(to) = route.to.filter(|_| route.proof.is_some()) {
-            booking.order.to =
-                Place { lat: to.point.0.lat(), lon: to.point.0.lon(), label: to.label.0.to_string() };
-        }
         Some(DriverExchange {
             stops_unsupported: booking.has_car() && !route.is_supported && !booking.order.via.is_empty(),
             can_change: route.can_change,
@@ -337,8 +338,8 @@ impl DeskService {
     }
 }
 
-fn is_found(Booking { order, status, .. }: &Booking, wanted: &str) -> bool {
-    let texts = [&order.name, &order.phone, &order.from.label, &order.to.label];
+fn is_found(booking @ Booking { order, status, .. }: &Booking, wanted: &str) -> bool {
+    let texts = [&order.name, &order.phone, &order.from.label, &booking.destination().label];
     texts.into_iter().chain(status.car.iter().map(|car| &car.plate)).any(|text| plain(text).contains(wanted))
         || wanted.len() >= ID_CHARACTERS_MIN && plain(&status.id.0.to_string()).starts_with(wanted)
 }

@@ -133,6 +133,7 @@ async fn member(State(desk): DeskState, Extension(permits): Permits, body: Body)
 /// It answers also while the desk fails, to say so.
 async fn summary(State(desk): DeskState) -> Json<Value> {
     let profile = desk.office.profile();
+    let zone_misfit = desk.zone_misfit().await.map(|why| why.message());
     Json(json!({
         "now": now().as_millis(),
         "time_zone": desk.office.time_zone_name().ok(),
@@ -141,6 +142,7 @@ async fn summary(State(desk): DeskState) -> Json<Value> {
         "taximeter_classes": desk.office.price_list().taximeter_classes().map(|class| class.to_string()).collect::<Vec<_>>(),
         "waiting": desk.waiting().await.unwrap_or_default().len(),
         "problem": desk.problem(),
+        "zone_misfit": zone_misfit,
     }))
 }
 
@@ -154,6 +156,9 @@ async fn quote(State(desk): DeskState, body: Body) -> RouteResult<Json<Value>> {
 async fn read_time(State(desk): DeskState, body: Body) -> RouteResult<Json<TimeReading>> {
     let Typed { text } = read(body, ORDER_BYTES_MAX).await?;
     let time: PickupTime = text.parse().map_err(|_| OfficeError::invalid(DeskRefusal::BadTime))?;
+    if let Some(why) = desk.zone_misfit().await.filter(|_| time.needs_zone()) {
+        return Err(OfficeError::conflict(why).into());
+    }
     Ok(Json(time.read(shown(column(now())), &desk.office.town_clock()?)))
 }
 

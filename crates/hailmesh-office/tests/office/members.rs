@@ -1,7 +1,7 @@
 //! Passes, the end of papers, revocation, and a new issuer.
 
 use hailmesh_coop::MemberState;
-use hailmesh_office::{OfficeError, Papers, Signing};
+use hailmesh_office::{DRAFT_FILE, OfficeError, Papers, Signing};
 
 use crate::common::{
     HOUR, ROOT, ask, credential, day, draft, enrol, founded, grey, insured_until, key, revocation,
@@ -32,6 +32,16 @@ async fn a_pass_is_renewed_daily_under_one_serial_until_a_paper_ends() {
     ));
     office.renew_member(day(32), serial, insured_until("2041-01-31")).await.unwrap();
     assert_eq!(credential(&office, day(32), 1).await.1.serial, first.serial);
+}
+
+#[tokio::test]
+async fn papers_count_until_midnight_in_the_town() {
+    let (dir, office) = founded().await;
+    std::fs::write(dir.path().join(DRAFT_FILE), "time_zone = 'America/New_York'").unwrap();
+    let midnight = day(31) + HOUR.saturating_mul(17);
+    enrol(&office, midnight - HOUR, 1, "AA-1").await;
+    assert_eq!(credential(&office, midnight - HOUR, 1).await.1.until.as_millis(), midnight.as_millis() - 1);
+    assert_eq!(ask(&office, midnight, 1, None).await.state, MemberState::Ended);
 }
 
 #[tokio::test]

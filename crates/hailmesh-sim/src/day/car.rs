@@ -210,7 +210,7 @@ impl Car {
         let answer = (!self.draws.chance(loss)).then(|| {
             let desk_time = cluster.time(office.host);
             office.with_desk(cluster, |desk, conditions, cluster| {
-                let (member, _) = conditions.members.get(&cluster.identity(self.host))?;
+                let member = conditions.members.get(&cluster.identity(self.host))?;
                 let is_fresh = (now - QUESTION_LIFE..=now + QUESTION_LIFE).contains(&desk_time);
                 is_fresh.then(|| desk.answer(desk_time, member, &question))
             })?

@@ -136,7 +136,7 @@ impl Office {
         let pass = issuer(cluster).pass(cluster.clock(), &grant);
         let membership = pass.ok().and_then(|pass| pass.open(&identity, &*cluster.signatures).ok());
         cluster.tell_coop(host, CoopCommand::Member(membership)).expect("a credential of this driver");
-        self.conditions.members.insert(identity, (Member::new(identity, grant.vehicle), grant.papers_end));
+        self.conditions.members.insert(identity, Member::new(identity, grant.vehicle, grant.papers_end));
         self.revoked_at.remove(&host);
     }
 

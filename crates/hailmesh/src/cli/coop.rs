@@ -250,10 +250,10 @@ pub(crate) struct PapersArgs {
     /// The driver's photograph, a JPEG of at most 8 MiB. Riders see the square in its middle.
     #[arg(long, value_name = "FILE", env = "HAILMESH_COOP_PHOTO")]
     pub photo: Option<PathBuf>,
-    /// The last day of the driving licence; it counts until midnight in UTC.
+    /// The last day of the driving licence; it counts until midnight in the town.
     #[arg(long, value_name = "YYYY-MM-DD", env = "HAILMESH_COOP_LICENCE_ENDS", value_parser = hailmesh_office::read_day)]
     pub licence_ends: Option<Date>,
-    /// The last day of the insurance; it counts until midnight in UTC.
+    /// The last day of the insurance; it counts until midnight in the town.
     #[arg(long, value_name = "YYYY-MM-DD", env = "HAILMESH_COOP_INSURANCE_ENDS", value_parser = hailmesh_office::read_day)]
     pub insurance_ends: Option<Date>,
 }

@@ -94,15 +94,14 @@ pub(super) async fn run(global: &Global, homes: &Homes, out: Output) -> Result<E
 
 /// The warnings about the prices, the periods and the time zone of `coop.toml`.
 pub(super) async fn warnings_of_office(office: &Office, homes: &Homes) -> Result<Vec<String>, Failure> {
-    Ok(office.draft_warnings()?.into_iter().chain(misfit_of_office(office, homes).await?).collect())
+    Ok(office.draft_warnings()?.into_iter().chain(misfit_of_office(homes).await).collect())
 }
 
 /// Why the time zone of `coop.toml` cannot be that of the co-op's map, with the remedy.
-pub(super) async fn misfit_of_office(office: &Office, homes: &Homes) -> Result<Option<String>, Failure> {
+pub(super) async fn misfit_of_office(homes: &Homes) -> Option<String> {
     let maps = MapFiles::new(vec![homes.of(RoleArg::Relay).join(MAP_FILE), homes.map()]);
     let town = maps.open().await.and_then(|map| map.about().middle());
-    let misfit = PeriodZone::of_office(&office.time_zone()?).misfit(town);
-    Ok(misfit.map(|why| format!("{why}; set time_zone in {DRAFT_FILE} to the town's zone")))
+    hailmesh_office::zone_misfit(&homes.of(RoleArg::Relay), town)
 }
 
 /// Checks the periods and the prices of a driver's settings. Returns the warnings of all its prices; none

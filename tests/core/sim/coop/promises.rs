@@ -39,11 +39,11 @@ fn question(member: u8, schedule: &Schedule) -> BoardQuestion {
 }
 
 fn ask(desk: &mut Desk, member: u8, question: &BoardQuestion) -> Board {
-    desk.answer(
-        NOW,
-        &Member { identity: public(member), class: Class::STANDARD, car: BookedCar::default() },
-        question,
-    )
+    desk.answer(NOW, &with_papers_until(member, Timestamp::MAX), question)
+}
+
+fn with_papers_until(member: u8, papers_end: Timestamp) -> Member {
+    Member { identity: public(member), class: Class::STANDARD, car: BookedCar::default(), papers_end }
 }
 
 fn verdicts(desk: &mut Desk, member: u8, question: &BoardQuestion) -> Vec<PromiseState> {
@@ -103,6 +103,19 @@ fn neither_the_node_nor_the_desk_takes_promises_that_overlap() {
         },
     );
     assert_eq!(ask(&mut desk, 11, &question(11, &Schedule::default())).open.len(), 3);
+}
+
+#[test]
+fn neither_the_node_nor_the_desk_takes_a_promise_after_the_end_of_the_papers() {
+    let (mut desk, _) = desk();
+    let member = with_papers_until(10, NOW + Duration::from_secs(200 * 60));
+    let open = desk.answer(NOW, &member, &question(10, &Schedule::default())).open;
+    let car = profile(AcceptMode::Ask);
+    let refusals =
+        open.iter().map(|booking| Schedule::default().draft(NOW, booking, &car, CashStep::ONE).err());
+    assert!(refusals.eq([None, None, Some(BookingRefusal::PapersEnd)]));
+    let cheating = promise(&mut desk, Schedule::default(), 2).unwrap();
+    assert_eq!(desk.answer(NOW, &member, &question(10, &cheating)).verdicts[0].state, PromiseState::Refused);
 }
 
 #[test]

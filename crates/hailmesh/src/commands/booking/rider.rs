@@ -109,9 +109,7 @@ async fn desk(node: &Client) -> Result<DeskJson, Failure> {
 }
 
 fn instant(time: PickupTime, desk: &DeskJson) -> Result<String, String> {
-    let needs_zone =
-        desk.offsets.0.is_empty() && !matches!(time, PickupTime::Exact(_) | PickupTime::After(_));
-    if needs_zone && TimeZone::get(&desk.time_zone).is_err() {
+    if desk.offsets.0.is_empty() && time.needs_zone() && TimeZone::get(&desk.time_zone).is_err() {
         let zone = output::theirs(&desk.time_zone);
         return Err(format!(
             "this machine does not know the time zone {zone}: install tzdata, or give an offset"

@@ -5,6 +5,7 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
+use hailmesh_account::{MapFiles, MapSource as _};
 use hailmesh_coop::{MapHashes, Profile};
 use hailmesh_node::home::MAP_FILE;
 use hailmesh_office::Office;
@@ -57,6 +58,12 @@ impl Maps {
             }
         }
         Err(self.lacking(profile))
+    }
+
+    /// Why the desk refuses times of day: the time zone of the office in a home does not fit the map of its profile.
+    pub(in crate::commands) async fn zone_misfit(&self, home: &Path, profile: &Profile) -> Option<String> {
+        let map = MapFiles::new(vec![self.find(profile).await.ok()??]).open().await?;
+        hailmesh_office::zone_misfit(home, map.about().middle())
     }
 
     /// The path from which to serve the map of this and all later profiles. It makes the copy if there is none,

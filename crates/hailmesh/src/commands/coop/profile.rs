@@ -164,7 +164,7 @@ pub(super) async fn sign(
     serve::site_of(&draft.url)
         .map_err(|why| Failure::new(Exit::BadConfig, format!("{DRAFT_FILE}: url: {why}")))?;
     let has_periods = PeriodZone::of_coop(&office.draft_price_list()?).is_some();
-    if let Some(why) = prices::misfit_of_office(office, homes).await?.filter(|_| has_periods) {
+    if let Some(why) = prices::misfit_of_office(homes).await.filter(|_| has_periods) {
         return Err(Failure::new(Exit::BadConfig, why));
     }
     let staged = maps.stage(Some(&before)).await?;

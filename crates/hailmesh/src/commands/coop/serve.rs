@@ -10,9 +10,9 @@ use hailmesh_site::Link;
 use tokio::sync::watch;
 
 use super::{Maps, relay_settings};
-use crate::cli::Global;
 use crate::cli::coop::ServeArgs;
 use crate::cli::web::WebArgs;
+use crate::cli::{Global, RoleArg};
 use crate::commands::node::{self, Hosted};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
@@ -33,6 +33,7 @@ pub(super) async fn run(
     super::backup::remember_service_recipient(&office);
     let map = maps.keep(&profile).await?;
     check_pack(&profile, &map).await?;
+    let zone_misfit = maps.zone_misfit(&homes.of(RoleArg::Relay), &profile).await;
     let link = site_of(&profile.url).map_err(|why| Failure::new(Exit::BadConfig, format!("url: {why}")))?;
     let ServeArgs { web_cert, web_key, web_acme, web_acme_root, web_bundle, web_no_redirect, web_push } =
         args;
@@ -60,6 +61,9 @@ pub(super) async fn run(
                     "desk       books in the time zone {zone}; time_zone in coop.toml sets it"
                 ));
             }
+        }
+        if let Some(why) = &zone_misfit {
+            tracing::warn!("the desk refuses times of day and bookings from the app: {why}");
         }
         tokio::spawn(follow(office.clone(), node, newest));
         hailmesh_office::routes(office, maps)

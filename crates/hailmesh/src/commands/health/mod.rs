@@ -99,6 +99,9 @@ pub(super) async fn of_office_at_rest(global: &Global, homes: &Homes, home: &Pat
         // `doctor` reports a configuration that cannot be read.
         if let Ok(maps) = Maps::of(global, homes) {
             found.push(checks::stored_map(maps.find(&inspection.profile).await));
+            let hint = "until then, the desk refuses times of day and bookings from the app";
+            let misfit = maps.zone_misfit(home, &inspection.profile).await;
+            found.extend(misfit.map(|why| Check::failed("time zone", why, hint)));
         }
         found.extend(checks::clock_behind(inspection));
         found.extend(checks::restore(inspection));

@@ -195,7 +195,7 @@ impl DeskClient {
                 Failure::usage("nothing would change").hint("give a new value, such as --pickup-at 05:30")
             );
         }
-        self.act(&booking, ClerkAction::Edit { order }).await
+        self.act(&booking, ClerkAction::Edit { seen: Some(Box::new(booking.order.clone())), order }).await
     }
 
     async fn save_trips(&self, file: &Path, out: Output) -> Result<(), Failure> {

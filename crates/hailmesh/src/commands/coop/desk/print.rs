@@ -11,6 +11,8 @@ use crate::exit::Failure;
 use crate::output::{self, Output, theirs};
 
 const ID_LENGTH: usize = 8;
+const RIDE_LOST: &str =
+    "the desk was restored without this ride, so it cannot correct it, and knows no later sum or payment";
 
 pub(super) fn id(booking: &ClerkBooking) -> String {
     booking.status.id.0.to_string()[..ID_LENGTH].to_owned()
@@ -89,6 +91,7 @@ pub(super) fn booking(booking: &ClerkBooking, clock: &TownClock, out: Output) ->
             .map(|alert| ("warning", alert.to_string())),
     );
     fields.extend(booking.remarks.iter().map(|remark| ("check", remark.to_string())));
+    fields.extend(booking.is_ride_lost.then(|| ("check", RIDE_LOST.to_owned())));
     fields.push(("car", quoted(status.car.iter().flat_map(|car| [&car.plate, &car.colour, &car.model]))));
     fields.push((if status.state > BookingState::Completed { "fee" } else { "fare" }, fare));
     fields.extend((status.state < BookingState::InProgress).then(|| ("code", status.boarding_code.clone())));
@@ -173,6 +176,7 @@ fn state_in_list(booking: &ClerkBooking) -> String {
 fn final_sum(booking: &ClerkBooking) -> String {
     let sum = booking.status.fare.map(|fare| money(booking, fare).to_string());
     match (booking.status.settlement.unwrap_or_default().basis, sum) {
+        (SumBasis::Agreed, None) if booking.is_ride_lost => "unknown".to_owned(),
         (SumBasis::Agreed, sum) => sum.unwrap_or_else(|| "nothing to pay".to_owned()),
         (SumBasis::Correction, sum) => format!("{}, corrected", sum.as_deref().unwrap_or("nothing to pay")),
         (SumBasis::Discount, sum) => {

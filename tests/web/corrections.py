@@ -352,6 +352,24 @@ def in_the_earlier_car(town):
     second.watch(lambda event: event.get("state") == "cancelled", "events", "--after", "0")
 
 
+def another_car_at_one_tap(town):
+    """The order would take the second car by itself, once it has lost the first."""
+    first, own, rider = booked(town)
+    second = car(town, "BB-22", "--bootstrap", own.run("invite"))
+    first.stop()
+    expect(rider.find("heading", "^Which car are you in")).to_be_visible(timeout=(DEADLINE_S + 60) * 1000)
+    rider.press("^In no car")
+    rider.sees("button", "^Take this car")
+    with rider.waiting_for("/v1/quotes"):
+        rider.press("^Take this car")
+        rider.until("window.held.length")
+        assert [order["order_state"] for order in rider.ask("GET", "/v1/orders")["items"]] == ["firm"]
+    rider.reads("changed from AA-11 to BB-22")
+    rider.boarding_code()
+    assert [ride["state"] for ride in second.json("ride", "list")["items"]] == ["en_route"]
+    assert len([ride for ride in own.json("ride", "list")["items"] if ride["agreement"]]) == 2
+
+
 def leave_silent_car(own, rider):
     """As the node does with a car that has stalled, without asking its user."""
     rider.reads("phone does not answer")
@@ -391,5 +409,5 @@ def a_second_car_that_costs_a_fee(town):
 
 if __name__ == "__main__":
     sums = [a_mistyped_sum, a_riders_correction, another_cars_correction, a_signed_fare_denied]
-    cars = [a_boarding_taken_back, in_the_earlier_car, a_second_car_that_costs_a_fee]
+    cars = [a_boarding_taken_back, in_the_earlier_car, another_car_at_one_tap, a_second_car_that_costs_a_fee]
     main([*sums, *cars, a_dead_phone_at_the_pickup, a_forgotten_ride], __doc__)

@@ -206,13 +206,28 @@ impl Orders {
     /// Ends an order for good, unless that costs more than `fee_max`. One that is over stays as it is. An unknown key
     /// is [`Error::NotFound`], and an order that comes under it later is cancelled from the start.
     pub async fn cancel(self: &Arc<Self>, key: String, fee_max: Amount) -> Result<OrderStatus, Error> {
+        self.end(key, move |ride| Action::CancelWithin(ride, fee_max)).await
+    }
+
+    /// Ends an order as [`Orders::cancel`] does, but leaves its car at no cost, which denies no boarding (P8.22). The order
+    /// asks no other car in between, so the order that replaces it finds them all free.
+    pub async fn leave(self: &Arc<Self>, key: String) -> Result<OrderStatus, Error> {
+        self.end(key, Action::Leave).await
+    }
+
+    async fn end(
+        self: &Arc<Self>,
+        key: String,
+        ending: impl FnOnce(RideId) -> Action + Send + 'static,
+    ) -> Result<OrderStatus, Error> {
         check_key(&key)?;
         self.change(|orders, mut store| async move {
             store.check()?;
             let mut order = store.find(&key).await?;
             match &mut order {
                 Some(order) if order.key.is_some() && order.is_open() => {
-                    orders.cancel_open(&mut store, order, fee_max).await?;
+                    let ending = ending(order.ride);
+                    orders.cancel_open(&mut store, order, ending).await?;
                 }
                 // The rider may yet deny the driver's word, and now wants no other car then.
                 Some(order) if order.key.is_some() && order.trip.is_some() => {
@@ -255,10 +270,10 @@ impl Orders {
         &self,
         store: &mut OrderStore,
         order: &mut Order,
-        fee_max: Amount,
+        ending: Action,
     ) -> Result<(), Error> {
         use hailmesh_node::wire::RideState::Completed;
-        match self.node.execute(Action::CancelWithin(order.ride, fee_max)).await {
+        match self.node.execute(ending).await {
             // The order may be between two searches.
             Ok(_) | Err(NodeError::Refused(Refusal::UnknownRide { .. })) => {}
             Err(NodeError::Refused(Refusal::WrongState { state, .. }))

@@ -74,18 +74,38 @@ pub(crate) async fn list(State(app): State<App>) -> Result<Json<OrdersJson>, Pro
     Ok(Json(OrdersJson { items }))
 }
 
+/// How an order gives its car up.
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct OrderEndQuery {
+    /// The fee that the user has seen (`cancel_fee` of the ride), minor units. Without it, only a
+    /// ride that costs nothing to cancel is cancelled.
+    fee: Option<u64>,
+    /// Gives the car up as the ride's `leave` does: only at no cost, and without denying that the passenger is in it.
+    /// The order asks no other car. Use it before you place an order in place of this one.
+    leave: Option<bool>,
+}
+
 /// Cancels an order. If a fee is due, the request must state its amount. A finished order is left unchanged.
 ///
 /// An unknown key returns 404 and leaves a tombstone: an order that arrives later with that key is `cancelled` from the
 /// start.
-#[utoipa::path(post, path = "/v1/orders/{order_key}/cancel", tag = "orders", params(("order_key" = String, Path, description = "Your name for the order"), CancelQuery),
+#[utoipa::path(post, path = "/v1/orders/{order_key}/cancel", tag = "orders", params(("order_key" = String, Path, description = "Your name for the order"), OrderEndQuery),
     responses((status = 200, body = OrderJson), (status = 404, body = Problem, description = "No such order"), (status = 409, body = Problem, description = "The passenger is on board, or `fee_due`: it costs more than the request names")))]
 pub(crate) async fn cancel(
     State(app): State<App>,
     PathParams(key): PathParams<String>,
-    Params(query): Params<CancelQuery>,
+    Params(query): Params<OrderEndQuery>,
 ) -> Result<Json<OrderJson>, Problem> {
-    order_json(&app, app.account.orders().await.cancel(checked(key)?, query.fee_max()).await?).await.map(Json)
+    let key = checked(key)?;
+    let orders = app.account.orders().await;
+    let ended = if query.leave == Some(true) {
+        orders.leave(key).await
+    } else {
+        orders.cancel(key, CancelQuery { fee: query.fee }.fee_max()).await
+    };
+    order_json(&app, ended?).await.map(Json)
 }
 
 /// Where to go on in the feed.

@@ -2,7 +2,7 @@
 import { act, saveMe } from "../actions.js";
 import { backend } from "../backend.js";
 import { askNode, isRefusal } from "../client.js";
-import { isListed, isOrderOpen } from "../ride-states.js";
+import { isListed, isOpen, isOrderOpen } from "../ride-states.js";
 import { remember, remembered } from "../settings.js";
 import { assign, isDriver, set, state, subscribe, trip, updateRide } from "../store.js";
 import { bookingOf } from "./booked-ride.js";
@@ -78,17 +78,13 @@ const pickupLimit = farMs => Math.min(farMs + SEARCH_MS, MAX_PICKUP_MS);
  * Replaces the searching order by one that takes a dearer or a farther car, or one with a taximeter.
  * @param {WantedCar & { fare: Money }} car
  */
-export const widenSearch = car => act(() => reorder(car));
+export const widenSearch = car => act(() => reorder(car, null));
 
 /**
  * Gives the agreed car up, and orders the one that the rider has seen.
  * @type {(ride: RideJson, car: QuoteJson) => Promise<void>}
  */
-export const takeOtherCar = ({ ride_id: id }, car) =>
-  act(async () => {
-    await askNode("POST /v1/rides/{id}/leave", { id });
-    await reorder(car);
-  });
+export const takeOtherCar = (ride, car) => act(() => reorder(car, ride));
 
 /**
  * Lets a dearer car replace the agreed one, which stays until the other has agreed. An amount of 0 takes that back.
@@ -113,8 +109,12 @@ export function allowedFare({ agreement }) {
   return allowed && allowed.agreement === agreement ? allowed.fare : null;
 }
 
-/** @param {WantedCar & { fare: Money }} car */
-async function reorder({ fare, driver, farMs, taximeter }) {
+/**
+ * Replaces the order, unless it has found a car that the rider has not seen.
+ * @param {WantedCar & { fare: Money }} car
+ * @param {RideJson | null} agreed the ride whose car the rider gives up
+ */
+async function reorder({ fare, driver, farMs, taximeter }, agreed) {
   const requested = lastRequested();
   if (!requested?.trip) return;
   const before = requested.limit;
@@ -123,7 +123,12 @@ async function reorder({ fare, driver, farMs, taximeter }) {
   if (farMs) body.pickup_within_ms = pickupLimit(farMs);
   // The first order may have named a car that the rider has left since.
   body.driver = driver ?? (await carsFor(body)).find(car => car.fare.amount === fare.amount)?.driver;
-  await askNode("POST /v1/orders/{order_key}/cancel", { id: requested.orderKey });
+  const id = requested.orderKey;
+  const { ride: present } = await askNode("GET /v1/orders/{order_key}", { id });
+  const hasCar = present?.agreement && isOpen(present) && present.state !== "requested";
+  if (hasCar && present.agreement !== agreed?.agreement) return refreshSoon();
+  // One call ends both car and order: an order that has only lost its car asks the next one at once.
+  await askNode("POST /v1/orders/{order_key}/cancel", { id, query: { leave: Boolean(agreed) } });
   const order = await placeOrder(crypto.randomUUID(), body);
   keepRequested({ ...requested, id: order.ride?.ride_id ?? "", orderKey: order.order_key, trip: body, limit });
   showOrder(order);

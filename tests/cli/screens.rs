@@ -52,6 +52,9 @@ scenarios! {
     a_rider_answers_another_car_of_its_ride: "corrections.py" "another_cars_correction";
     a_rider_takes_a_boarding_back: "corrections.py" "a_boarding_taken_back";
     a_rider_says_that_it_sits_in_the_earlier_car: "corrections.py" "in_the_earlier_car";
+    one_tap_on_another_car_makes_one_ride: "corrections.py" "another_car_at_one_tap";
+    a_booker_is_not_told_that_it_has_arrived: "stops.py" "a_passenger_arrives";
+    the_question_about_next_rides_shows_its_answers: "rider.py" "the_question_about_next_rides";
     the_answer_about_an_earlier_car_names_the_fee_and_restores_its_ride: "corrections.py" "a_second_car_that_costs_a_fee";
     both_phones_name_what_is_left_to_pay: "balances.py" "a_part_payment";
     a_driver_gives_money_back_and_the_rider_confirms_that: "balances.py" "a_refund";

@@ -346,6 +346,10 @@ def an_arrival_far_from_the_pickup(town):
     driver.look("arrival-far")
     driver.press("^Yes, I have arrived")
     driver.reads("from the pickup. Waiting counts only once")
+    rider.sees("heading", "^Your car is not at the pickup")
+    rider.look("arrival-far-for-the-rider")
+    node.run("here", AT)
+    rider.sees("heading", "^Your car is here")
 
 
 if __name__ == "__main__":

@@ -11,7 +11,7 @@ import urllib.parse
 
 from app import HERE, free_port
 from playwright.sync_api import expect
-from town import AT, main
+from town import AT, UNCOVERED, main
 
 # Half a kilometre from the rider.
 AWAY = "40.7625,-73.9855"
@@ -268,6 +268,15 @@ def a_car_on_another_continent(town):
     assert rider.ask("GET", "/v1/offers?near=38.7223,-9.1393")["items"], "the offer is still in the book"
 
 
+def the_question_about_next_rides(town):
+    car = town.node("driver", "--at", AT, **CAR)
+    _, rider = rider_of(town, car, viewport={"width": 400, "height": 760})
+    rider.choose()
+    rider.look("next-question-whole")
+    for button in ("Ask for this ride", "^Do not allow", "^Allow this"):
+        assert rider.find("button", button).evaluate(UNCOVERED), button
+
+
 def wishes(town):
     dear = "base=30.00,km=15.00,min=9.00,currency=USD"
     car = town.node("driver", "--at", AT, "--seats", "2", "--tariff", dear)
@@ -421,4 +430,4 @@ def a_late_pickup(town):
 
 if __name__ == "__main__":
     late = [faster_than_the_node, a_late_cancellation, a_late_pickup]
-    main([emergency, a_car_that_comes, a_car_on_another_continent, wishes, *late], __doc__)
+    main([emergency, a_car_that_comes, a_car_on_another_continent, wishes, the_question_about_next_rides, *late], __doc__)

@@ -256,6 +256,18 @@ def for_someone_else(town):
     driver.sees("button", "Finish the ride")
 
 
+def a_passenger_arrives(town):
+    car = town.node("driver", "--at", AT, **CAR)
+    _, rider = rider_of(town, car, viewport=SMALL)
+    rider.choose()
+    for_passenger(rider)
+    rider.press("Ask for this ride")
+    car.run("ride", "board", "--code", rider.boarding_code())
+    car.run("ride", "complete")
+    rider.sees("heading", "^The passenger is there. Pay the driver")
+    look(rider, "passenger-there")
+
+
 def the_same_trip_again(town):
     """A ride for someone else, from another place and with a stop, is cancelled after a reload."""
     car = town.node("driver", "--at", AT, **CAR)
@@ -308,5 +320,5 @@ def the_destination_as_a_stop(town):
 
 
 if __name__ == "__main__":
-    trips = [for_someone_else, the_same_trip_again, the_destination_as_a_stop]
+    trips = [for_someone_else, a_passenger_arrives, the_same_trip_again, the_destination_as_a_stop]
     main([on_native_nodes, in_browsers, *trips], __doc__)

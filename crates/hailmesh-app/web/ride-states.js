@@ -1,6 +1,6 @@
 // Which stage a ride is in.
 
-/** @import { Money, OrderJson, RideJson, RideSummary } from "./schema.js" */
+/** @import { MessagesJson, Money, OrderJson, RideJson, RideSummary } from "./schema.js" */
 
 /** @typedef {RideJson & { fare: Money }} PricedRide a ride has its fare from the agreement on */
 
@@ -20,6 +20,13 @@ export const isUnderWay = ride => UNDER_WAY_STATES.includes(ride?.state ?? "");
  * @param {RideSummary | null} ride
  */
 export const isOpen = ride => isSearching(ride) || isUnderWay(ride);
+
+/**
+ * Whether the car waits at the pickup. The node counts no waiting for a car that has "arrived" elsewhere.
+ * @param {RideJson} ride
+ * @param {MessagesJson | null} messages none if they could not be read
+ */
+export const isCarHere = (ride, messages) => ride.state === "arrived" && (!messages || Boolean(messages.waiting_since));
 
 /** @param {OrderJson | null} order */
 export const isOrderOpen = order => ["searching", ...UNDER_WAY_STATES].includes(order?.order_state ?? "");

@@ -1,6 +1,6 @@
 // What the node tells its user: notices, and turns of a ride that need attention.
 import { now } from "../backend.js";
-import { isDenied, isOpen, isUnderWay } from "../ride-states.js";
+import { isCarHere, isDenied, isOpen, isUnderWay } from "../ride-states.js";
 import { fromNode, t } from "../say.js";
 import { isDriver, set, state } from "../store.js";
 import { alertUser } from "./alerts.js";
@@ -107,7 +107,7 @@ function attention(ride) {
   const doubt = unansweredDoubt(ride);
   // A change of car has a notice of its own.
   if (doubt && doubt !== "changed") return [`${doubt} ${ride.agreement}`, t("Which car are you in?")];
-  if (!isDriver() && ride.state === "arrived" && !bookedTimeAhead()) return ["arrived", t("Your car is here")];
+  if (!isDriver() && isCarHere(ride, state.messages) && !bookedTimeAhead()) return ["arrived", t("Your car is here")];
   if (!isDriver()) return isAtPickup ? ["pickup", t("Your car is at the pickup")] : riderEnding(ride);
   if (ride.state === "requested" && ride.wanted) return ["called", t("Someone wants a ride")];
   if (isAtPickup && last.told.has("called")) return ["pickup", t("You are at the pickup.")];

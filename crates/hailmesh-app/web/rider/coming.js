@@ -11,7 +11,7 @@ import { now } from "../backend.js";
 import { bookedAdvice, earlyTitle, isDeskSilent } from "../booking/ride-notes.js";
 import { money } from "../money.js";
 import { heading, toggle } from "../parts.js";
-import { isListed } from "../ride-states.js";
+import { isCarHere, isListed } from "../ride-states.js";
 import { latestMessage } from "../ride/messages.js";
 import { aboutCar, carChange, carName } from "../ride/parties.js";
 import { priceLine } from "../ride/price.js";
@@ -37,7 +37,7 @@ import { passOnButton } from "./passenger.js";
  * @returns {Screen}
  */
 export function comingScreen(ride) {
-  const isHere = ride.state === "arrived";
+  const isHere = isCarHere(ride, state.messages);
   const { seen_at: car, pickup } = ride;
   const { car_area: area, at_pickup: isAtPickup, delayed } = state.details ?? {};
   const course = route(isHere || isAtPickup || area ? null : car, pickup, { moving: true });
@@ -172,7 +172,9 @@ function nearerCar({ history }) {
 function title(ride) {
   const bike = isBike(ride);
   if (ride.state === "firm") return t("Confirming with the driver");
-  if (ride.state === "arrived") return bike ? t("Your motorbike is here") : t("Your car is here");
+  if (isCarHere(ride, state.messages)) return bike ? t("Your motorbike is here") : t("Your car is here");
+  if (ride.state === "arrived")
+    return bike ? t("Your motorbike is not at the pickup") : t("Your car is not at the pickup");
   if (state.details?.at_pickup) return bike ? t("Your motorbike is at the pickup") : t("Your car is at the pickup");
   if (state.details?.delayed && !ride.silent) return delay(ride);
   if (!ride.eta_ms) return bike ? t("Your motorbike is on its way") : t("Your car is on its way");

@@ -91,6 +91,7 @@ function headline(ride, payment) {
   if (isPaid(payment)) return account?.refunded ? [t("Settled")] : [t("Paid"), account?.paid];
   if (payment?.paid) return left ? [t("Left to pay"), left] : [t("The ride has ended")];
   if (account?.balance.state === "settled") return [t("Settled")];
+  if (ride.cost && state.itinerary?.for_passenger) return [t("The passenger is there. Pay the driver"), left];
   if (ride.cost) return [t("You are there. Pay the driver"), left];
   return [basis === "agreed" ? t("Agreed price") : t("The ride has ended"), basis === "estimate" ? null : left];
 }

@@ -217,6 +217,67 @@ fn a_proven_boarding_in_the_first_car_denies_the_word_of_the_second() {
     assert_eq!(street.world.last_state(second), Some(RideState::Cancelled));
 }
 
+/// The first car takes a stranger while it is silent, and the second starts after its driver has typed a wrong code.
+/// Returns the state of the first car's ride once the rider has started again and has heard of it.
+fn first_car_after_a_wrong_code_in_the_second(
+    order: Option<RideOrder>,
+    mistype: fn(&mut [u8]),
+) -> Option<RideState> {
+    let mut street = Street::with_silent_car(false);
+    let (first, second) = (street.first, street.second);
+    if let Some(order) = order {
+        street.world.execute(street.rider, Action::Leave(street.ride)).unwrap();
+        street.ride = street.world.ask(street.rider, order);
+    }
+    assert!(street.world.run_until(900_000, |world| world.last_state(second) == Some(RideState::EnRoute)));
+    let mut code = street.world.view(street.rider, street.ride).boarding_code.unwrap().0.into_bytes();
+    mistype(&mut code);
+    street.drive(second, |job| Action::Board(job, String::from_utf8_lossy(&code).into_owned()));
+    street.drive(second, Action::BoardUnconfirmed);
+    street.bill(second);
+    street.drive(second, Action::EndAlone);
+    street.restart_rider();
+
+    street.world.thaw(first);
+    street.drive(first, Action::BoardUnconfirmed);
+    street.bill(first);
+    street.drive(first, Action::EndAlone);
+    street.world.reconnect(first);
+    street.world.run(120_000);
+    assert_eq!(street.world.last_state(second), Some(RideState::Completed));
+    assert_eq!(street.details().boarding, Boarding::DriversWord, "a wrong code proves nothing");
+    street.world.last_state(first)
+}
+
+fn mistype_digit(digit: &mut u8) {
+    *digit = if *digit == b'0' { b'1' } else { b'0' };
+}
+
+#[test]
+fn a_trip_on_a_mistyped_code_denies_the_word_of_an_earlier_car_before_the_rider_can_confirm_it() {
+    let swap = |code: &mut [u8]| {
+        let at = code.windows(2).position(|pair| pair[0] != pair[1]).unwrap();
+        code.swap(at, at + 1);
+    };
+    let slips: [fn(&mut [u8]); 2] = [|code| mistype_digit(&mut code[5]), swap];
+    for slip in slips {
+        for order in [None, Some(ride_request(HERE, THERE))] {
+            assert_eq!(first_car_after_a_wrong_code_in_the_second(order, slip), Some(RideState::Cancelled));
+        }
+    }
+}
+
+#[test]
+fn neither_a_strangers_code_nor_another_guests_ride_denies_the_word_of_an_earlier_car() {
+    let of_stranger =
+        first_car_after_a_wrong_code_in_the_second(None, |code| code.iter_mut().for_each(mistype_digit));
+    let mut order = ride_request(HERE, THERE);
+    order.is_parallel = true;
+    let of_guest =
+        first_car_after_a_wrong_code_in_the_second(Some(order), |code| mistype_digit(&mut code[5]));
+    assert_eq!([of_stranger, of_guest], [Some(RideState::Completed); 2]);
+}
+
 #[test]
 fn a_rider_who_sits_in_the_earlier_car_leaves_the_later_one_and_the_ride_shows_the_first() {
     let mut street = Street::with_silent_car(false);

@@ -107,12 +107,16 @@ impl Order {
 
     /// What ends the former rides: the passenger needs no second car, and is in only one.
     pub(super) fn tidy_up(&self, reports: &Reports) -> Vec<Action> {
-        let is_proven =
-            reports.get(&self.ride).is_some_and(|report| report.view.details.boarding == Boarding::Proven);
+        let present = reports.get(&self.ride).map(|report| &report.view.details);
+        let is_proven = present.is_some_and(|details| details.boarding == Boarding::Proven);
+        let is_mistyped =
+            present.is_some_and(|details| details.is_code_mistyped && details.boarding != Boarding::No);
         let former = self.former_rides.iter().filter_map(|ride| reports.get(ride));
         let ending = |report: &RideReport| match report.view.details.boarding {
             Boarding::No if report.view.state.is_open() => Some(report.ending()),
-            Boarding::DriversWord if is_proven => Some(Action::AnswerBoarding(report.view.ride, false)),
+            Boarding::DriversWord if is_proven || is_mistyped && !report.view.details.is_code_mistyped => {
+                Some(Action::AnswerBoarding(report.view.ride, false))
+            }
             _ => None,
         };
         former.filter_map(ending).collect()

@@ -115,6 +115,9 @@ pub struct RideDetails {
     pub is_overdue: bool,
     /// Whether the boarding counts only because the rider has confirmed it, which the rider can take back (P35.7).
     pub is_on_riders_word: bool,
+    /// Whether the driver has typed the rider's code with a single slip, and so has most likely met the passenger.
+    #[doc(hidden)]
+    pub is_code_mistyped: bool,
     /// How much later than promised a [delayed](Self::is_delayed) car is expected, if it drives on now.
     pub delay: Option<Duration>,
     /// What a rider's program judges the car by.
@@ -227,6 +230,7 @@ impl Agreement {
             is_on_riders_word: self.rests_on_riders_word()
                 && !self.is_fare_signed()
                 && !self.has_conceded_fare(),
+            is_code_mistyped: self.is_code_mistyped(),
             settled,
             declined_bills,
             unsigned_bill: self

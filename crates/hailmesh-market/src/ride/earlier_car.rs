@@ -53,6 +53,12 @@ impl Agreement {
             || !self.is_denied() && self.awaits_void_until().is_some_and(|until| now < until)
     }
 
+    /// Whether the trip has begun after the driver has typed the code with a single slip. That proves no boarding, but
+    /// only the passenger can have said that code.
+    pub(crate) fn has_begun_on_mistyped_code(&self) -> bool {
+        self.is_code_mistyped() && self.boarding() != Boarding::No
+    }
+
     pub(crate) fn plate(&self) -> String {
         let plate = self.vehicle().map(|vehicle| vehicle.plate.to_string()).filter(|plate| !plate.is_empty());
         plate.unwrap_or_else(|| "(no plate)".to_owned())
@@ -66,6 +72,21 @@ impl Rides {
         earlier
             .filter(|earlier| agreement.replaces(earlier))
             .max_by_key(|it| (it.may_have_passenger(now), it.bound.at))
+    }
+
+    /// The cars that may have had the passenger of this one: those of its ride, and those that it has replaced or that
+    /// have replaced it. Rides that run beside others look alike, so only their orders know which belong together.
+    pub(crate) fn cars_of_passenger<'a>(
+        &'a self,
+        car: &'a Agreement,
+    ) -> impl Iterator<Item = &'a Agreement> + Clone {
+        let is_personal =
+            |car: &Agreement| !car.is_parallel() && desk_pickup_at(car.request.body()).is_none();
+        let is_own_trip = is_personal(car);
+        self.agreements().filter(move |other| {
+            other.bound.ride == car.bound.ride
+                || is_own_trip && is_personal(other) && (car.replaces(other) || other.replaces(car))
+        })
     }
 
     /// What the user must know of an earlier car until the fare is signed.

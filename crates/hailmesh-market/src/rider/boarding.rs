@@ -78,26 +78,26 @@ impl Rider {
         Ok(())
     }
 
-    /// P8.23: a passenger is in one car. After news of a slot, a proven boarding denies the word of each other driver.
+    /// P8.23: a passenger is in one car. After news of a slot, a proven boarding denies the word of each other driver. A
+    /// trip that has begun on a mistyped code denies that of each driver who has typed no such code.
     pub(crate) fn deny_other_cars(&mut self, shared: &mut Shared, slot: SlotRef) {
-        let Some(ride) = shared.rides.agreement(&slot).map(|agreement| agreement.bound.ride) else { return };
+        let Some(car) = shared.rides.agreement(&slot) else { return };
+        let ride = car.bound.ride;
         let has_passenger = |agreement: &Agreement| {
             agreement.boarding() == Boarding::Proven
                 && !agreement.is_denied_after_signing()
                 && agreement.word_is_fresh_until(&shared.context).is_none()
         };
-        if !shared.rides.cars_beside(slot).any(has_passenger) {
-            return;
-        }
+        let is_proven = shared.rides.cars_beside(slot).any(has_passenger);
+        let cars = shared.rides.cars_of_passenger(car);
+        let is_mistyped = cars.clone().any(Agreement::has_begun_on_mistyped_code);
         let is_false = |agreement: &&Agreement| {
-            agreement.boarding() == Boarding::DriversWord && agreement.boarded_at.is_none()
+            let is_refuted =
+                is_proven && agreement.bound.ride == ride || is_mistyped && !agreement.is_code_mistyped();
+            is_refuted && agreement.boarding() == Boarding::DriversWord && agreement.boarded_at.is_none()
         };
-        let false_words: Vec<_> = shared
-            .rides
-            .cars_beside(slot)
-            .filter(is_false)
-            .map(|agreement| (agreement.slot(), agreement.plate()))
-            .collect();
+        let false_words: Vec<_> =
+            cars.filter(is_false).map(|agreement| (agreement.slot(), agreement.plate())).collect();
         for (slot, plate) in false_words {
             if self.deny_word(shared, slot).is_ok() {
                 shared.context.tell(Notice::OtherCarDenied { ride: shared.rides.name_of(ride), plate });

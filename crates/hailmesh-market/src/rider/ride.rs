@@ -60,6 +60,7 @@ pub(super) fn check_code(
     if bool::from(code.expose().as_slice().ct_eq(&typed)) {
         return Ok(secret);
     }
+    let slip = is_single_slip(code.expose(), &typed).then(|| agreement.keep_mistyped_code());
     let is_new = agreement.wrong_ask.replace(statement) != Some(statement);
     agreement.wrong_codes += u8::from(is_new);
     let is_last = agreement.wrong_codes >= most;
@@ -70,12 +71,25 @@ pub(super) fn check_code(
         wrong_codes: agreement.wrong_codes,
         at: context.now(),
     };
-    context.persist([record]);
+    context.persist(std::iter::once(record).chain(slip.into_iter().flatten()));
     is_new.then(|| rides.name_earlier_code(slot, typed, context));
     if is_last {
         context.tell(Notice::BoardingLocked { ride: rides.name_of(ride), count: most });
     }
     Err(RejectReason::Bad)
+}
+
+/// Whether a typed code differs from the right one in one digit, or by a swap of two neighbours. Of a million guesses,
+/// at most 59 do.
+fn is_single_slip(code: &[u8], typed: &[u8]) -> bool {
+    let wrong: Vec<usize> = (0..typed.len()).filter(|at| code.get(*at) != typed.get(*at)).collect();
+    match wrong[..] {
+        [_] => true,
+        [left, right] => {
+            left + 1 == right && code.get(left) == typed.get(right) && code.get(right) == typed.get(left)
+        }
+        _ => false,
+    }
 }
 
 impl Rider {

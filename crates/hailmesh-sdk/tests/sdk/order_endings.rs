@@ -84,6 +84,27 @@ fn a_failed_order_is_completed_once_its_first_car_proves_the_ride() {
 }
 
 #[test]
+fn a_trip_on_a_mistyped_code_denies_the_word_of_the_orders_first_car() {
+    at_the_pickup(async |city, Pickup { placed, job, .. }| {
+        city.cut(&job);
+        job.board_unconfirmed().await?;
+        let second = start_car(&city).await?.next_job().await?;
+        let ride = placed.agreed().await?;
+        let code = ride.boarding_code().await?;
+        let first_digit = if code.starts_with('0') { '1' } else { '0' };
+        assert!(second.board(format!("{first_digit}{}", &code[1..])).await.is_err());
+        second.board_unconfirmed().await?;
+        sleep(minutes(1)).await;
+        city.heal(&job);
+        sleep(minutes(5)).await;
+        assert_eq!(job.view().await?.state, RideState::Cancelled);
+        assert_eq!(second.view().await?.state, RideState::InProgress);
+        assert_eq!(placed.status().await?.ride, ride.id());
+        Ok(())
+    });
+}
+
+#[test]
 fn a_no_show_while_the_desk_is_down_brings_another_car() {
     at_the_pickup(async |city, Pickup { desk, job, .. }| {
         job.arrive().await?;

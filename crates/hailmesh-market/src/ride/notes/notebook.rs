@@ -27,6 +27,8 @@ const REFUSED: u8 = 1;
 const HAS_PAYEE: u8 = 2;
 const OWES_STOPS: u8 = 4;
 const FOR_PASSENGER: u8 = 8;
+const PARALLEL: u8 = 16;
+const CODE_MISTYPED: u8 = 32;
 
 /// A note, and what it says.
 pub(super) struct Entry {
@@ -51,6 +53,8 @@ pub(crate) struct Notebook {
     pub(crate) owes_stops: bool,
     pub(crate) progress: Progress,
     is_for_passenger: bool,
+    is_parallel: bool,
+    is_code_mistyped: bool,
     /// Messages are in the order in which this node got them.
     pub(super) entries: Vec<Entry>,
 }
@@ -205,17 +209,43 @@ impl Agreement {
 
     /// Whether this rider has asked for the ride for someone else (P30.12).
     pub(crate) fn is_for_passenger(&self) -> bool {
-        matches!(self.secret(SecretPurpose::Notes), [_, _, _, flags, ..] if flags & FOR_PASSENGER != 0)
+        self.has_flag(FOR_PASSENGER)
+    }
+
+    /// Whether this rider has asked for the ride as one of several, each with a passenger of its own.
+    pub(crate) fn is_parallel(&self) -> bool {
+        self.has_flag(PARALLEL)
+    }
+
+    /// Whether this rider has seen its driver type the boarding code with a single slip (P8.23).
+    pub(crate) fn is_code_mistyped(&self) -> bool {
+        self.has_flag(CODE_MISTYPED)
+    }
+
+    /// Keeps that the driver has mistyped the code, and returns the records.
+    pub(crate) fn keep_mistyped_code(&mut self) -> Vec<Record> {
+        self.keep_notebook(&Notebook { is_code_mistyped: true, ..self.notebook() })
+    }
+
+    fn has_flag(&self, bit: u8) -> bool {
+        matches!(self.secret(SecretPurpose::Notes), [_, _, _, flags, ..] if flags & bit != 0)
     }
 
     /// Keeps what the CONFIRM does not hold of a rider's order, and returns its records.
     pub(crate) fn keep_order(&mut self, order: &RideOrder) -> Vec<Record> {
-        let (owes_stops, is_for_passenger) = (!order.via.is_empty(), order.is_for_passenger);
-        if !owes_stops && !is_for_passenger {
+        let RideOrder { is_for_passenger, is_parallel, .. } = *order;
+        let owes_stops = !order.via.is_empty();
+        if !owes_stops && !is_for_passenger && !is_parallel {
             return Vec::new();
         }
         let stops = order.via.iter().map(Waypoint::shortened).collect();
-        self.keep_notebook(&Notebook { stops, owes_stops, is_for_passenger, ..Notebook::default() })
+        self.keep_notebook(&Notebook {
+            stops,
+            owes_stops,
+            is_for_passenger,
+            is_parallel,
+            ..Notebook::default()
+        })
     }
 
     /// Reads anew from the secrets what follows from the notes.
@@ -251,8 +281,9 @@ impl Agreement {
         else {
             return Notebook::default();
         };
-        let [is_refused, has_payee, owes_stops, is_for_passenger] =
-            [REFUSED, HAS_PAYEE, OWES_STOPS, FOR_PASSENGER].map(|bit| flags & bit != 0);
+        let [is_refused, has_payee, owes_stops, is_for_passenger, is_parallel, is_code_mistyped] =
+            [REFUSED, HAS_PAYEE, OWES_STOPS, FOR_PASSENGER, PARALLEL, CODE_MISTYPED]
+                .map(|bit| flags & bit != 0);
         let mut book = Notebook {
             sent,
             delivered,
@@ -261,6 +292,8 @@ impl Agreement {
             has_payee,
             owes_stops,
             is_for_passenger,
+            is_parallel,
+            is_code_mistyped,
             ..Notebook::default()
         };
         for mut rest in [self.secret(SecretPurpose::PersonalNotes), lasting] {
@@ -292,7 +325,9 @@ impl Agreement {
         let flags = u8::from(book.is_refused) * REFUSED
             + u8::from(book.has_payee) * HAS_PAYEE
             + u8::from(book.owes_stops) * OWES_STOPS
-            + u8::from(book.is_for_passenger) * FOR_PASSENGER;
+            + u8::from(book.is_for_passenger) * FOR_PASSENGER
+            + u8::from(book.is_parallel) * PARALLEL
+            + u8::from(book.is_code_mistyped) * CODE_MISTYPED;
         let lasting = [vec![book.sent, book.delivered, book.heard, flags], book.envelopes(true)].concat();
         let mut records = Vec::new();
         for (purpose, bytes) in

@@ -59,6 +59,7 @@ mod stops;
 mod strangers;
 mod tables;
 mod taximeter;
+mod time_limits;
 mod told;
 mod verdicts;
 mod waiting;

@@ -25,7 +25,7 @@ fn card(code: &str) -> NoteCommand {
 }
 
 impl Pair {
-    fn side(&self, role: Role) -> (Name, hailmesh_market::RideId) {
+    pub(crate) fn side(&self, role: Role) -> (Name, hailmesh_market::RideId) {
         if role == Role::Driver { (self.driver, self.at_driver) } else { (self.rider, self.ride) }
     }
 
@@ -118,7 +118,7 @@ fn messages_end_at_their_bound_and_leave_room_for_the_payment() {
 }
 
 #[test]
-fn messages_pass_for_a_day_after_the_end_and_are_then_given_up() {
+fn messages_pass_for_a_day_after_the_end_and_are_given_up_a_day_later() {
     let mut pair = Pair::under_way(902);
     pair.complete();
     pair.write(Role::Rider, "my umbrella").unwrap();
@@ -130,6 +130,7 @@ fn messages_pass_for_a_day_after_the_end_and_are_then_given_up() {
     assert_eq!(pair.chat(Role::Rider)[1], ("hello?".to_owned(), false));
     assert_eq!(pair.notes(Role::Rider).messages_left, 0);
     assert!(pair.write(Role::Rider, "late").is_err());
+    pair.world.run(DAY_MS);
     let sent = pair.world.times_sent(pair.rider, Kind::Note);
     pair.world.start(pair.driver);
     pair.world.run(600_000);

@@ -155,7 +155,7 @@ refusals! {
         TooManyPaymentCorrections = "too_many_payment_corrections" =>
             Note.says("the payment of a ride allows three corrections, and you have used them"),
         PaymentExpired = "payment_expired" =>
-            Note.says("a first payment can be recorded for a day after the ride, and further ones and refunds for a week"),
+            Note.says("payments and refunds can be recorded for a day after the ride, and for a week only if the ride is partly paid or the driver owes money"),
         SumUnusual { sum: Money, expected: Money } = "sum_unusual" =>
             Bill.says(format!("{sum} is unusual beside {expected}")),
 

@@ -282,6 +282,7 @@ impl Driver {
         if !erased.is_empty() {
             shared.context.persist(erased);
         }
+        shared.rides_mut().plan_to_announce_key();
         self.arm_rotation(&mut shared.context, &shared.coop);
     }
 
@@ -349,6 +350,7 @@ impl Driver {
         records.extend(self.erase_former_keys(&shared.context, &mut shared.signing, &shared.rides, lost));
         shared.context.persist(records);
         self.take_over(&mut shared.signing);
+        shared.rides_mut().plan_to_announce_key();
         shared.context.tell(Update::KeyReplaced { key: self.shift.key });
         self.arm_rotation(&mut shared.context, &shared.coop);
         self.offer_changed(&mut shared.context, &shared.signing);

@@ -85,7 +85,7 @@ impl Marketplace {
                             );
                         }
                     }
-                    FrameContent::Refused(reason) => self.on_refused(about, reason),
+                    FrameContent::Refused(reason) => self.on_refused(peer, about, reason),
                     FrameContent::Offers(offers) => {
                         if let About::Near(near) = about {
                             self.on_offers(peer, near, offers);
@@ -105,6 +105,9 @@ impl Marketplace {
         let Some((peer, about)) = self.shared.peers.answered(id, &self.shared.context) else { return };
         self.shared.rides.end_row_exchange(id);
         match about {
+            About::Reader(statement) if self.shared.peers.is_connected(&peer) => {
+                self.shared.rides.seek_again(&statement, &peer)
+            }
             About::LinkCheck => retry_link_check(&mut self.shared.context),
             About::Mail(posted) => self.shared.rides.on_mail_failed(peer, posted, &mut self.shared.context),
             _ => self.on_no_answer(about, AskFailure::Unreachable),
@@ -153,7 +156,7 @@ impl Marketplace {
         }
     }
 
-    fn on_refused(&mut self, about: About, reason: RejectReason) {
+    fn on_refused(&mut self, peer: PeerKey, about: About, reason: RejectReason) {
         match (&mut self.side, about) {
             (Side::Rider(rider), About::Request(request)) => {
                 rider.on_request_refused(&mut self.shared, request, reason, Default::default());
@@ -168,9 +171,11 @@ impl Marketplace {
                 self.shared.rides.forget_row(&id);
             }
             (_, About::Status { slot, .. }) if reason == RejectReason::Rate => {
-                self.shared.rides.on_status_limited(slot, &mut self.shared.context)
+                self.shared.rides_mut().on_status_limited(slot)
             }
-            (_, About::Reader(note)) if reason == RejectReason::Rate => self.shared.rides.seek_again(&note),
+            (_, About::Reader(statement)) if matches!(reason, RejectReason::Rate | RejectReason::Busy) => {
+                self.shared.rides.seek_again(&statement, &peer)
+            }
             (_, About::Board(slot)) if reason == RejectReason::Rate => {
                 if let Side::Driver(driver) = &mut self.side {
                     driver.on_code_limited(&mut self.shared.context, &mut self.shared.rides, slot);

@@ -434,12 +434,8 @@ impl Marketplace {
         // P8.8: on every connect, to every counterparty with something open. P26.3: while notes pass, it also learns
         // the transport identity of a rider's new run, or of a driver's new key.
         let is_due = |agreement: &&Agreement| {
-            let has_new_key =
-                matches!(&self.side, Side::Driver(driver) if driver.shift.key != agreement.slot().key);
             agreement.peer() == peer
-                && (agreement.ended.is_none()
-                    || agreement.awaits_notes_after_restart(&shared.context)
-                    || has_new_key && agreement.takes_notes(shared.context.now()))
+                && (agreement.ended.is_none() || shared.view().has_new_identity(agreement))
         };
         for slot in shared.rides.agreements().filter(is_due).map(Agreement::slot).collect::<Vec<_>>() {
             shared.rides_mut().send_status(slot);

@@ -28,7 +28,7 @@ pub(crate) enum About {
     Near(Near),
     /// A question for the card of the driver of this slot.
     Card(SlotRef),
-    /// A question for the reader of this note.
+    /// A question for the reader of this statement.
     Reader(StatementId),
     /// A STATUS about this slot.
     Status {

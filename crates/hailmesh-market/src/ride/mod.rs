@@ -15,6 +15,7 @@
 //! * `view`, `details`: what the user sees; `history`: the same from the store; `watch`: what a program judges a car by.
 //! * `possible`, `guards`: what the user can do, and when; `other_cars`: the cars of a ride beside the one that it shows.
 //! * `outbox`, `sending`: how statements are repeated until they arrive; `mail`: what waits at a relay instead.
+//! * `reader_search`: how the two sides of an ended ride find each other under new transport identities.
 //! * `notes`: what the two people tell each other; `route`: stops and changes; `vehicle`: the check of a member's car.
 //! * `restore`: the rides of the journal after a start; `learning`: which rides teach the pace.
 
@@ -46,6 +47,7 @@ mod overlap;
 pub(crate) mod position;
 pub(crate) mod possible;
 mod progress;
+mod reader_search;
 mod restore;
 mod riders_word;
 pub mod route;

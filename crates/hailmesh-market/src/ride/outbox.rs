@@ -32,7 +32,7 @@ pub(crate) struct Row {
     pub(crate) peer: PeerKey,
     pub(crate) bytes: Arc<[u8]>,
     pub(crate) since: Timestamp,
-    /// The connected peers that have been asked whether they are the reader of this note.
+    /// The connected peers and the cars that have been asked whether they are the reader of this statement.
     pub(crate) asked: Vec<PeerKey>,
     next: Timestamp,
     pause: Duration,
@@ -178,9 +178,15 @@ impl Outbox {
         }
     }
 
-    pub(crate) fn set_asked(&mut self, note: &StatementId, peers: Vec<PeerKey>) {
-        if let Some(row) = self.rows.get_mut(note) {
+    pub(crate) fn set_asked(&mut self, statement: &StatementId, peers: Vec<PeerKey>) {
+        if let Some(row) = self.rows.get_mut(statement) {
             row.asked = peers;
+        }
+    }
+
+    pub(crate) fn forget_asked(&mut self, statement: &StatementId, peer: &PeerKey) {
+        if let Some(row) = self.rows.get_mut(statement) {
+            row.asked.retain(|asked| asked != peer);
         }
     }
 

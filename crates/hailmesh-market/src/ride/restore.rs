@@ -27,9 +27,8 @@ impl Rides {
         context: &Context,
     ) {
         let Ok(kind) = AnyStatement::decode(bytes.clone()).map(|statement| statement.kind()) else { return };
-        // Statements for a rider go to its last transport identity (W12).
-        let agreement = self.agreements.get(&slot).filter(|agreement| agreement.role() == Role::Driver);
-        let peer = agreement.map_or(peer, Agreement::peer);
+        // Statements go to the other side's last transport identity (W12).
+        let peer = self.agreements.get(&slot).map_or(peer, Agreement::peer);
         self.outbox.put(slot, statement, kind, peer, bytes, at.min(context.now()), &context.config().timers);
     }
 
@@ -110,7 +109,11 @@ impl RidesMut<'_> {
                 }
             }
         }
-        let awaited = self.rides.agreements.values().filter(|it| it.awaits_notes_after_restart(self.context));
+        // A driver's key is not settled yet, so it tells its riders later.
+        let is_awaited = |agreement: &&Agreement| {
+            agreement.role() == Role::Rider && self.view().has_new_identity(agreement)
+        };
+        let awaited = self.rides.agreements.values().filter(is_awaited);
         let drivers: BTreeMap<PeerKey, &Agreement> =
             awaited.map(|agreement| (agreement.peer(), agreement)).collect();
         dials.extend(

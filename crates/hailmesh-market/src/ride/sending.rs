@@ -79,9 +79,9 @@ impl Rides {
         self.outbox.forget(note);
     }
 
-    /// A peer has refused the question for a note's reader at its rate limit, so the next repetition asks again.
-    pub(crate) fn seek_again(&mut self, note: &StatementId) {
-        self.outbox.set_asked(note, Vec::new());
+    /// A peer has not denied that it is the reader of a row, so the next repetition asks it again.
+    pub(crate) fn seek_again(&mut self, statement: &StatementId, peer: &PeerKey) {
+        self.outbox.forget_asked(statement, peer);
     }
 
     /// The exchange that may have carried a row is over, with or without success.
@@ -164,7 +164,8 @@ impl RidesMut<'_> {
             if waits_at_relay && self.rides.outbox.postpone(&row.statement, self.context.now()) {
                 continue;
             }
-            if row.kind == Kind::Note {
+            // Mail gets its turn first, but the other side may use another relay, or none.
+            if waits_at_relay || !self.rides.mail.has_relay() {
                 self.seek_reader(&row);
             }
             let addrs = self

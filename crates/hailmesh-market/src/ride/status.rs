@@ -43,17 +43,6 @@ impl Agreement {
 }
 
 impl Rides {
-    /// The other side has refused a STATUS at its rate limit. An open ride sends the next one anyway.
-    pub(crate) fn on_status_limited(&self, slot: SlotRef, context: &mut Context) {
-        if self.is_awaiting_notes(slot, context) {
-            context.set_timer(Timer::Status(slot), context.now() + context.config().timers.status);
-        }
-    }
-
-    fn is_awaiting_notes(&self, slot: SlotRef, context: &Context) -> bool {
-        self.agreements.get(&slot).is_some_and(|agreement| agreement.awaits_notes_after_restart(context))
-    }
-
     /// The other side has answered this statement.
     pub(crate) fn note_sign_of_life(&mut self, id: &StatementId, context: &Context) {
         let now = context.now();
@@ -146,9 +135,21 @@ impl RidesView<'_> {
 }
 
 impl RidesMut<'_> {
+    /// The other side has refused a STATUS at its rate limit. An open ride sends the next one anyway.
+    pub(crate) fn on_status_limited(&mut self, slot: SlotRef) {
+        if self.has_new_identity_in(slot) {
+            self.context
+                .set_timer(Timer::Status(slot), self.context.now() + self.context.config().timers.status);
+        }
+    }
+
+    fn has_new_identity_in(&self, slot: SlotRef) -> bool {
+        self.rides.agreement(&slot).is_some_and(|agreement| self.view().has_new_identity(agreement))
+    }
+
     pub(crate) fn on_status_due(&mut self, slot: SlotRef) {
-        if self.rides.is_awaiting_notes(slot, self.context) {
-            return self.send_status(slot);
+        if self.has_new_identity_in(slot) {
+            return self.announce_identity(slot);
         }
         let now = self.context.now();
         self.rides.ask_if_forgotten(slot, self.context);

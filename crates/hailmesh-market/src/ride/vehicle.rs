@@ -133,7 +133,10 @@ impl RidesMut<'_> {
         if !self.peers.allows_exchange(&peer, self.context) {
             return to.refuse(RejectReason::Rate, Fault::new("P20", "rate of exchanges"));
         }
-        self.follow_seeker(peer, agreement);
+        if self.follow_seeker(peer, agreement) {
+            // The seeker asks again until the STATUS has reached it.
+            return to.refuse(RejectReason::Busy, Fault::new("P26.3", "a STATUS follows"));
+        }
         let agreement =
             self.rides.slot_by_agreement(agreement).and_then(|slot| self.rides.agreements.get(&slot));
         let agreement = agreement.filter(|agreement| {

@@ -124,7 +124,7 @@ impl Rider {
     /// any more, and nothing of it is on its way.
     fn erase_old_keys(&mut self, context: &mut Context, signing: &mut Signing, rides: &Rides) {
         let needs_key =
-            |agreement: &Agreement| agreement.ended.is_none() || agreement.takes_notes(context.now());
+            |agreement: &Agreement| agreement.ended.is_none() || agreement.delivers_notes(context.now());
         let open = |key: &PublicKey| {
             rides.agreements().any(|agreement| agreement.slot().key == *key && needs_key(agreement))
                 || rides.outbox().has_key(key)

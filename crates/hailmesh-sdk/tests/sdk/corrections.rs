@@ -61,6 +61,40 @@ async fn a_riders_node_agrees_to_less_and_both_receipts_prove_the_corrected_sum(
     Ok(())
 }
 
+/// In a city two nodes are connected only if one has dialled the other, and no relay keeps mail.
+#[test]
+fn a_correction_of_the_last_hour_reaches_a_driver_with_a_new_key() {
+    let town = City::grid().drivers(0).riders_per_hour(0.0).loss(0.0).minutes(24 * 60);
+    for restarts_rider in [false, true] {
+        let report = OpenCity::run(&town, async |city| {
+            let network = city.network();
+            let start_rider = async || Rider::at(place(0.0)).home("rider").start(&network).await;
+            let car = Driver::at(place(0.0)).start(&network).await?;
+            let mut ride = get_car(&start_rider().await?, "a", trip()).await?;
+            let job = car.next_job().await?;
+            board(&job, &ride).await?;
+            job.complete().await?;
+            let less = sum(ride.pay().await?.total.amount.minor() - 100);
+            job.ended().await?;
+            if restarts_rider {
+                city.crash(&ride).await;
+                car.go_online().await?;
+            } else {
+                car.go_offline().await?;
+            }
+            sleep(Duration::from_hours(23)).await;
+            if restarts_rider {
+                ride = start_rider().await?.ride(ride.id()).await?.ok_or("the ride is lost")?;
+            }
+            ride.correct(Correction::new(less)).await?;
+            sleep(Duration::from_mins(4)).await;
+            assert_eq!(job.details().await?.corrections.asked.map(|ending| ending.total), Some(less));
+            Ok(())
+        });
+        report.assert_sound();
+    }
+}
+
 #[test]
 fn paying_again_signs_no_proposal_and_the_rider_declines_or_accepts_it() {
     alone_in_a_city(async |city| {

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use hailmesh_types::{PeerKey, Role, StatementId};
+use hailmesh_types::{PeerKey, StatementId};
 use hailmesh_wire::limits::ATTACHED_STATEMENTS_MAX;
 use hailmesh_wire::route::RouteNote;
 use hailmesh_wire::{
@@ -18,20 +18,11 @@ use crate::peers::{About, Responder};
 use crate::ride::{Agreement, Rides, RidesMut, RidesView};
 use crate::update::Update;
 
-impl Agreement {
-    /// Whether this rider's ride has ended before this start, and notes may still come. Its driver does not know this
-    /// run's transport identity yet (P26.3).
-    pub(crate) fn awaits_notes_after_restart(&self, context: &Context) -> bool {
-        let is_of_earlier_run = self.ended.is_some_and(|ended| ended.at <= context.started());
-        self.role() == Role::Rider && is_of_earlier_run && self.takes_notes(context.now())
-    }
-}
-
 impl Rides {
     /// Puts the next note of a slot into the outbox. The row needs no record: the notebook is one.
     pub(crate) fn queue_note(&mut self, slot: SlotRef, context: &mut Context) {
         let Some(agreement) =
-            self.agreements.get(&slot).filter(|agreement| agreement.takes_notes(context.now()))
+            self.agreements.get(&slot).filter(|agreement| agreement.delivers_notes(context.now()))
         else {
             return;
         };
@@ -55,11 +46,11 @@ impl Rides {
         book.undelivered_envelopes().skip(1).take(count).map(<[u8]>::to_vec).collect()
     }
 
-    /// Whether a note in the outbox is still to be sent: its day is not over, and it is not erased.
+    /// Whether a note in the outbox is still to be sent: its time is not over, and it is not erased.
     pub(crate) fn is_note_due(&self, slot: &SlotRef, context: &Context) -> bool {
         let agreement = self.agreements.get(slot);
         agreement.is_some_and(|agreement| {
-            agreement.takes_notes(context.now()) && agreement.notebook().undelivered().is_some()
+            agreement.delivers_notes(context.now()) && agreement.notebook().undelivered().is_some()
         })
     }
 }
@@ -281,7 +272,9 @@ impl RidesMut<'_> {
             let peer = to.peer.filter(|_| !self.peers.is_connected(&agreement.peer()));
             self.follow_peer(agreement.slot(), peer);
             to.nothing();
-        } else if agreement.ended.is_some() && !agreement.takes_notes(self.context.now()) && to.peer.is_some()
+        } else if agreement.ended.is_some()
+            && !agreement.delivers_notes(self.context.now())
+            && to.peer.is_some()
         {
             // A note that comes by mail, and so from no peer, may have waited for days.
             to.refuse(RejectReason::Expired, Fault::new("P26.3", "the ride is over"));

@@ -11,7 +11,6 @@ mod exchange;
 mod limits;
 mod notebook;
 mod payments;
-mod search;
 mod site;
 mod view;
 

@@ -21,6 +21,9 @@ use crate::seeded_bug::ServiceBug;
 const WINDOW_AFTER_END: Duration = Duration::from_secs(24 * 3_600);
 /// How long after it payments and refunds still pass, while they settle an account. A transfer takes days.
 const SETTLING_WINDOW: Duration = Duration::from_secs(7 * 24 * 3_600);
+/// How long a note may be on its way after the last moment to sign it. The other side may be away just then, or may
+/// have learned of the end earlier, so that its own day is over sooner.
+const DELIVERY_TIME: Duration = Duration::from_secs(24 * 3_600);
 
 /// The bits of a notebook's flags.
 const REFUSED: u8 = 1;
@@ -185,6 +188,11 @@ impl Agreement {
             _ => true,
         };
         self.takes_all_notes(now) || self.is_within(SETTLING_WINDOW, now) && is_settling()
+    }
+
+    /// Whether notes that were signed in time are still sent and taken.
+    pub(crate) fn delivers_notes(&self, now: Timestamp) -> bool {
+        self.takes_notes(now - DELIVERY_TIME)
     }
 
     /// Whether messages and corrections pass now.

@@ -850,6 +850,7 @@ export interface ErrorJson {
   what: string;
 }
 export interface OwnOfferJson {
+  capped_fees?: Message[];
   issued?: string | null;
   profile?: ProfileJson | null;
   seq?: number | null;

@@ -65,7 +65,7 @@ fn a_ride_that_was_open_in_a_restored_home_has_an_unknown_ending_and_no_sum() {
         for field in ["cancelled_by", "cost", "claimed", "balance", "price", "account"] {
             assert_eq!(ride[field], Value::Null, "{field}");
         }
-        for command in [&show[..], &["ride", "list"], &["export"]] {
+        for command in [&show[..], &["ride", "list"], &["export"], &["statement", "--from", "2020-01-01"]] {
             let (shown, _) = texts(&place.run(command));
             let is_false =
                 [" 0.00", ",0.00", "cancelled", "  nothing"].iter().any(|word| shown.contains(word));

@@ -68,7 +68,8 @@ impl RideEarnings {
 
     /// Whether the ride neither took place nor involves any money, as after a free cancellation or a request that
     /// came to nothing.
-    fn is_void(&self) -> bool {
+    #[must_use]
+    pub fn is_void(&self) -> bool {
         let has_movement = self.ride.account.as_ref().is_some_and(|account| !account.movements.is_empty());
         self.ride.state != RideState::Completed && self.total + self.claimed + self.tip == 0 && !has_movement
     }
@@ -145,8 +146,8 @@ impl Account {
         let rides = self.read_period(from_ms..to_ms, page, |(ride, _)| ride).await?;
         let row = |(ride, proof): (RideView, Option<_>)| {
             let (receipt, notes) = proof?;
-            RideEarnings::of(ride)?;
-            Some((RideProof::of_income(receipt, &notes), notes.account))
+            let has_row = ride.state == RideState::Unknown || RideEarnings::of(ride).is_some();
+            has_row.then(|| (RideProof::of_income(receipt, &notes), notes.account))
         };
         Ok(rides.into_iter().filter_map(row).collect())
     }

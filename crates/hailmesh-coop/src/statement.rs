@@ -19,6 +19,8 @@ pub(crate) const HEADINGS: [&str; 7] = ["time", "ride", "kind", "disputed", "amo
 const FURTHER_HEADINGS: [&str; 4] = ["taximeter", "corrected", "left_to_pay", "to_refund"];
 /// The first cell of a row that holds a total.
 pub(crate) const TOTAL_LABEL: &str = "total";
+/// The kind of a row whose ride has an unknown ending.
+pub(crate) const UNKNOWN_KIND: &str = "unknown";
 
 /// A fare or fee that a rider has signed or a driver has collected, as its receipt proves it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -88,8 +90,7 @@ impl SignedRide {
     }
 
     pub(crate) fn second(&self) -> jiff::Timestamp {
-        let second = i64::try_from(self.at.as_millis() / 1_000).unwrap_or_default();
-        jiff::Timestamp::from_second(second).unwrap_or_default()
+        second_of(self.at)
     }
 }
 
@@ -139,9 +140,9 @@ impl fmt::Display for Total {
 
 /// The statement of these rides in their order, with times at this offset from UTC.
 ///
-/// A ride without a signed or collected sum gets no row. A proof that is not
-/// valid gets a row of the kind `invalid` without figures, so that it neither vanishes nor keeps the other rides from the
-/// driver.
+/// A ride without a signed or collected sum gets no row, unless its balance is unknown: that row has the kind `unknown`,
+/// and no figures. A proof that is not valid gets a row of the kind `invalid` without figures, so that it neither vanishes
+/// nor keeps the other rides from the driver.
 #[must_use]
 pub fn write_statement(
     rides: impl IntoIterator<Item = (RideProof, Option<RideAccount>)>,
@@ -168,7 +169,15 @@ pub fn write_statement(
                     [yes_or_no(ride.is_by_taximeter), yes_or_no(ride.is_corrected), rest, surplus],
                 );
             }
-            Ok(None) => {}
+            Ok(None) => {
+                if account.as_ref().is_some_and(|account| account.balance.is_unknown())
+                    && let Ok((facts, _)) = proof.verify()
+                {
+                    let time = second_of(facts.agreed_at).display_with_offset(offset).to_string();
+                    let name = facts.request.spoken();
+                    row([&time, &name, UNKNOWN_KIND, "", "", "", &proof.to_string()], [""; 4]);
+                }
+            }
             Err(_) => row(["", "", "invalid", "", "", "", &proof.to_string()], [""; 4]),
         }
     }
@@ -179,6 +188,11 @@ pub fn write_statement(
         );
     }
     text
+}
+
+fn second_of(at: Timestamp) -> jiff::Timestamp {
+    let second = i64::try_from(at.as_millis() / 1_000).unwrap_or_default();
+    jiff::Timestamp::from_second(second).unwrap_or_default()
 }
 
 /// Spreadsheets translate `true` and `false`.

@@ -7,7 +7,7 @@ use csv_core::{ReadRecordResult, Reader, ReaderBuilder};
 use hailmesh_types::{AgreementId, Currency, Money, plain_text};
 use jiff::tz::Offset;
 
-use crate::statement::{HEADINGS, TOTAL_LABEL, number};
+use crate::statement::{HEADINGS, TOTAL_LABEL, UNKNOWN_KIND, number};
 use crate::{RideProof, STATEMENT_FILE_BYTES_MAX, SignedRide, Total};
 
 /// Maximum size in bytes of a row: the longest receipt takes a third of them.
@@ -98,7 +98,10 @@ impl StatementReader {
     fn take_ride(&mut self, line: usize, cells: &[String; 7]) -> Result<(), String> {
         let ride = SignedRide::of(&cells[6].parse::<RideProof>()?)
             .map_err(|error| format!("the receipt is not valid ({})", error.clause))?
-            .ok_or("the receipt holds no fare or fee that the rider has signed")?;
+            .ok_or(match cells[2].as_str() {
+                UNKNOWN_KIND => "the driver's node does not know how the ride has ended",
+                _ => "the receipt holds no fare or fee that the rider has signed",
+            })?;
         let first = *self.lines.entry(ride.agreement).or_insert(line);
         if first != line {
             return Err(format!("the ride of line {first} again"));

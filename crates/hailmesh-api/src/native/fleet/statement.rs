@@ -6,6 +6,8 @@ use axum::http::HeaderMap;
 use axum::response::{IntoResponse, Response};
 use hailmesh_account::earnings::RideEarnings;
 use hailmesh_account::{Car, Fleet, Plates};
+use hailmesh_node::market::RideView;
+use hailmesh_node::wire::RideState;
 use serde::Deserialize;
 
 use crate::http::extract::{Params, accepts_json};
@@ -99,11 +101,14 @@ pub(super) async fn statement(
 async fn rows(car: &Car, from_ms: u64, to_ms: u64) -> Result<Vec<Row>, String> {
     let account = car.account()?;
     let plates = Plates::of(&account).map_err(|error| error.to_string())?;
-    let earned = account.earnings(from_ms, to_ms).await.map_err(|error| error.to_string())?;
-    let row = |earned: &RideEarnings| Row {
-        car: car.name().to_owned(),
-        plate: plates.in_ride(earned.ride.ride).to_owned(),
-        ..Row::new(&earned.ride, Some(earned))
+    let rides = account.rides_of_period(from_ms, to_ms).await.map_err(|error| error.to_string())?;
+    let row = |ride: &RideView| {
+        let earned = RideEarnings::of(ride.clone()).filter(|earned| !earned.is_void());
+        (earned.is_some() || ride.state == RideState::Unknown).then(|| Row {
+            car: car.name().to_owned(),
+            plate: plates.in_ride(ride.ride).to_owned(),
+            ..Row::new(ride, earned.as_ref())
+        })
     };
-    Ok(earned.iter().map(row).collect())
+    Ok(rides.iter().filter_map(row).collect())
 }

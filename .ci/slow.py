@@ -43,7 +43,8 @@ SCALED = {
     "model": [""],
     "net": ["attack::every_attack"],
     "sdk": ["random_desks::no_order", "random_desks::true_ending", "the_right_fleet", "the_right_hotel"],
-    "sim": ["adversaries::fake_demand", "adversaries::together", "coop::bookings", "crashes::", "faults::"],
+    "sim": ["adversaries::fake_demand", "adversaries::together", "crashes::", "faults::"],
+    "tools": ["coop::bookings"],
 }
 # By crate, how the names of the slow tests begin that run after every change to its source.
 SAFETY_TESTS = ("sim crashes::", "sim faults::", "fuzz ", "net attack::")

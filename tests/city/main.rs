@@ -3,7 +3,6 @@
 //!
 //! Each test prints its seed first; the same seed gives the same run.
 
-mod dispatchers;
 mod faults;
 mod matching;
 mod people;

@@ -7,7 +7,7 @@ use cargo_metadata::{DependencyKind, Metadata, MetadataCommand, PackageId};
 use crate::files::{TextFile, Violations, root, text_file};
 
 /// Each crate, and the crates of the workspace that it may use.
-const DIRECTION: [(&str, &[&str]); 25] = [
+const DIRECTION: &[(&str, &[&str])] = &[
     ("hailmesh-types", &[]),
     ("hailmesh-wire", &["hailmesh-types"]),
     ("hailmesh-market", &["hailmesh-wire", "hailmesh-types"]),
@@ -102,11 +102,15 @@ const DIRECTION: [(&str, &[&str]); 25] = [
     ),
     (
         "hailmesh-sim",
+        &["hailmesh-market", "hailmesh-osm", "hailmesh-roads", "hailmesh-wire", "hailmesh-types"],
+    ),
+    (
+        "hailmesh-sim-tools",
         &[
             "hailmesh-coop",
             "hailmesh-market",
-            "hailmesh-osm",
             "hailmesh-roads",
+            "hailmesh-sim",
             "hailmesh-wire",
             "hailmesh-types",
         ],
@@ -127,7 +131,14 @@ const DIRECTION: [(&str, &[&str]); 25] = [
     ("hailmesh-model", &["hailmesh-market", "hailmesh-wire", "hailmesh-types"]),
     (
         "hailmesh-fuzz",
-        &["hailmesh-sim", "hailmesh-market", "hailmesh-pay", "hailmesh-wire", "hailmesh-types"],
+        &[
+            "hailmesh-sim",
+            "hailmesh-sim-tools",
+            "hailmesh-market",
+            "hailmesh-pay",
+            "hailmesh-wire",
+            "hailmesh-types",
+        ],
     ),
     (
         "hailmesh",
@@ -146,6 +157,7 @@ const DIRECTION: [(&str, &[&str]); 25] = [
             "hailmesh-rt",
             "hailmesh-sdk",
             "hailmesh-sim",
+            "hailmesh-sim-tools",
             "hailmesh-site",
             "hailmesh-store",
             "hailmesh-types",
@@ -155,7 +167,7 @@ const DIRECTION: [(&str, &[&str]); 25] = [
 ];
 
 /// The crates without a clock, a network and a database.
-const PURE: [&str; 8] = [
+const PURE: [&str; 9] = [
     "hailmesh-coop",
     "hailmesh-types",
     "hailmesh-wire",
@@ -164,6 +176,7 @@ const PURE: [&str; 8] = [
     "hailmesh-places",
     "hailmesh-roads",
     "hailmesh-sim",
+    "hailmesh-sim-tools",
 ];
 
 /// Packages that a pure crate must not use through any path of normal or build
@@ -191,7 +204,7 @@ const TESTS: [&str; 2] = ["hailmesh-tests", "hailmesh-core-tests"];
 #[test]
 fn our_crates_depend_on_each_other_only_in_one_direction() {
     let metadata = metadata();
-    let allowed: BTreeMap<&str, &[&str]> = DIRECTION.into_iter().collect();
+    let allowed: BTreeMap<&str, &[&str]> = DIRECTION.iter().copied().collect();
     let ours: BTreeSet<&str> =
         metadata.workspace_packages().iter().map(|package| package.name.as_str()).collect();
     let mut violations = Violations::default();
@@ -332,7 +345,9 @@ fn a_crate_has_one_test_program() {
 fn the_tests_of_optimised_crates_are_in_an_unoptimised_package() {
     let metadata = metadata();
     let packages = metadata.workspace_packages();
-    let core = packages.iter().find(|package| package.name == "hailmesh-core-tests").expect("a member");
+    let hosts = packages.iter().filter(|package| TESTS.contains(&package.name.as_str()));
+    let programs: Vec<&String> =
+        hosts.flat_map(|package| &package.targets).map(|target| &target.name).collect();
     let workspace = text_file("Cargo.toml");
     let profile = workspace.lines().skip_while(|(_, line)| *line != "[profile.dev.package]").skip(1);
     let mut violations = Violations::default();
@@ -341,13 +356,11 @@ fn the_tests_of_optimised_crates_are_in_an_unoptimised_package() {
         let optimised = packages.iter().find(|package| names_dependency(line, &package.name));
         let Some(package) = optimised.filter(|package| package.name != "hailmesh-model") else { continue };
         let units = format!("{}-units", package.name.trim_start_matches("hailmesh-"));
-        if package.targets.iter().any(|target| target.test)
-            || core.targets.iter().all(|target| target.name != units)
-        {
+        if package.targets.iter().any(|target| target.test) || !programs.contains(&&units) {
             violations.add(
                 "Cargo.toml",
                 number,
-                format!("the tests of {} belong in tests/core", package.name),
+                format!("the tests of {} belong in tests/core or tests", package.name),
             );
         }
     }

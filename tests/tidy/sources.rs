@@ -104,7 +104,13 @@ fn only_simulations_use_simulated_signatures() {
     // With the secret of these signatures one can sign for every key. So no code that uses
     // a network may name them, and the market takes them as an argument.
     let name = concat!("Simulated", "Signatures");
-    let may = ["crates/hailmesh-wire/", "crates/hailmesh-sim/", "crates/hailmesh-fuzz/", "tests/"];
+    let may = [
+        "crates/hailmesh-wire/",
+        "crates/hailmesh-sim/",
+        "crates/hailmesh-sim-tools/",
+        "crates/hailmesh-fuzz/",
+        "tests/",
+    ];
     let mut violations = Violations::default();
     for file in rust_files() {
         let is_test = file.path.contains("/tests/") || file.path.contains("/benches/");

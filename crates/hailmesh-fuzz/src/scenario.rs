@@ -2,9 +2,10 @@
 
 use std::sync::LazyLock;
 
-use hailmesh_sim::import::{Window, trips};
-use hailmesh_sim::scenario::{Description, EDGES, Files, NODES, REQUESTS, ScenarioError, Source, VEHICLES};
+use hailmesh_sim::scenario::{Description, EDGES, NODES, REQUESTS, ScenarioError, Source, VEHICLES};
 use hailmesh_sim::{Policy, Scenario, baseline};
+use hailmesh_sim_tools::tlc::{Window, trips};
+use hailmesh_sim_tools::trip_files::{Files, read_folder};
 
 use crate::{Checked, Finding, Input, ensure, mutated};
 
@@ -44,7 +45,7 @@ const QUOTED_MAX: usize = 8_192;
 pub fn run(bytes: &[u8]) -> Checked {
     run_with(bytes, &|[nodes, edges, requests, vehicles]| {
         let files = Files { nodes, edges, requests, vehicles };
-        Scenario::from_files("fuzzed", "city", files, None).map_err(|error| error.to_string())
+        read_folder("fuzzed", "city", files, None).map_err(|error| error.to_string())
     })
 }
 
@@ -193,7 +194,7 @@ fn records(input: &mut Input<'_>) -> Checked {
         [roads[0].clone(), roads[1].clone(), files.requests.into_bytes(), files.vehicles.into_bytes()];
     let [nodes, edges, requests, vehicles] = texts.each_ref().map(Vec::as_slice);
     let files_of_city = Files { nodes, edges, requests, vehicles };
-    let scenario = match Scenario::from_files("taxis", "city", files_of_city, None) {
+    let scenario = match read_folder("taxis", "city", files_of_city, None) {
         // Changed trips may be anywhere on the globe.
         Err(ScenarioError::FarFromRoads { .. }) => return Ok(()),
         loaded => loaded.map_err(|error| Finding(format!("imported, and not to be loaded: {error}")))?,

@@ -2,24 +2,24 @@
 
 /// A stream of draws for one thing, such as a message on a link.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Draws(u64);
+pub struct Draws(u64);
 
 impl Draws {
     /// The draws for the thing that these numbers name.
-    pub(crate) const fn of(seed: u64, a: u64, b: u64, c: u64) -> Self {
+    pub const fn of(seed: u64, a: u64, b: u64, c: u64) -> Self {
         let mixed = mix(seed ^ mix(a ^ mix(b ^ mix(c.wrapping_add(0x9e37_79b9_7f4a_7c15)))));
         Self(mixed)
     }
 
     /// The next 64 bits (SplitMix64; Steele, Lea and Flood, OOPSLA 2014).
-    pub(crate) const fn next(&mut self) -> u64 {
+    pub const fn next(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         mix(self.0)
     }
 
     /// Between 0 and 1, 1 excluded.
     #[expect(clippy::cast_precision_loss, reason = "53 bits fit")]
-    pub(crate) const fn unit(&mut self) -> f64 {
+    pub const fn unit(&mut self) -> f64 {
         (self.next() >> 11) as f64 / (1_u64 << 53) as f64
     }
 
@@ -34,12 +34,12 @@ impl Draws {
     }
 
     /// True with this probability.
-    pub(crate) fn chance(&mut self, probability: f64) -> bool {
+    pub fn chance(&mut self, probability: f64) -> bool {
         probability > 0.0 && self.unit() < probability
     }
 
     /// Between both, ends included.
-    pub(crate) const fn between(&mut self, least: u32, most: u32) -> u32 {
+    pub const fn between(&mut self, least: u32, most: u32) -> u32 {
         let span = most as u64 - least as u64 + 1;
         // The high half of a product: no modulo bias worth speaking of for spans of ms.
         let offset = (((self.next() >> 32) * span) >> 32) as u32;

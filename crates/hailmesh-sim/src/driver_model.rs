@@ -26,9 +26,11 @@ pub struct DriverModel {
 
 /// What a driver does about a request on the screen.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Decision {
-    pub(crate) at_ms: u64,
-    pub(crate) is_yes: bool,
+pub struct Decision {
+    /// When the driver answers.
+    pub at_ms: u64,
+    /// Whether the driver takes the request.
+    pub is_yes: bool,
 }
 
 impl DriverModel {
@@ -71,7 +73,7 @@ impl DriverModel {
     }
 
     /// The answer to a request that comes on the screen now, if there is one.
-    pub(crate) fn decide(&self, now_ms: u64, mut draws: Draws) -> Option<Decision> {
+    pub fn decide(&self, now_ms: u64, mut draws: Draws) -> Option<Decision> {
         let at_ms = now_ms + u64::from(draws.between(self.decision_ms.0, self.decision_ms.1));
         let drawn = draws.unit();
         let is_yes = drawn >= self.unanswered + self.declined;

@@ -3,8 +3,8 @@
 //! Begin with [`City`]: it runs rules, prices or a [`Dispatcher`] of your own, and returns a [`Report`].
 //!
 //! [`cluster`] is a few marketplaces, the people at them, a network and journals. The crash tests, the fuzzer and the
-//! market's own tests run in it. [`city`] is a whole city of them. [`day`] is a co-op's cluster with stops, bookings
-//! and calls. [`checker`] checks the invariants of all three.
+//! market's own tests run in it. [`city`] is a whole city of them. [`checker`] checks the invariants of both.
+//! Trip files, reports and a co-op's day are in the crate `hailmesh-sim-tools`.
 //!
 //! # What is real and what is modelled
 //!
@@ -32,21 +32,19 @@ pub mod built_in_town;
 pub mod checker;
 pub mod city;
 pub mod cluster;
-pub mod day;
-mod draws;
+pub mod draws;
 pub mod driver_model;
 pub mod effect_hash;
 mod experiment;
-pub mod fit;
 pub mod import;
 pub mod outcome;
 pub mod policy;
-mod quoted;
+pub mod quoted;
 pub mod report;
 pub mod roads;
 pub mod scenario;
 mod settings_error;
-mod start_time;
+pub mod start_time;
 mod traffic;
 mod unserved;
 

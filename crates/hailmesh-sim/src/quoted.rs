@@ -7,7 +7,7 @@ const HEAD_CHARS: usize = 200;
 const TAIL_CHARS: usize = 200;
 
 /// The text on one line, with its control and direction characters written as escapes.
-pub(crate) fn inert(text: &str) -> String {
+pub fn inert(text: &str) -> String {
     let mut shown = String::with_capacity(text.len());
     for c in text.chars() {
         if matches!(c, ' '..='~') || Text::<4>::new(c).is_ok() {
@@ -20,7 +20,7 @@ pub(crate) fn inert(text: &str) -> String {
 }
 
 /// The text escaped on one line; of a long text only its beginning and its end.
-pub(crate) fn quoted(text: &str) -> String {
+pub fn quoted(text: &str) -> String {
     let head = text.char_indices().nth(HEAD_CHARS).map(|(at, _)| at);
     let tail = text.char_indices().nth_back(TAIL_CHARS).map(|(at, _)| at);
     match head.zip(tail).filter(|(head, tail)| head < tail) {
@@ -30,6 +30,6 @@ pub(crate) fn quoted(text: &str) -> String {
 }
 
 /// A number with its noun: `1 car`, `2 cars`.
-pub(crate) fn counted(count: u64, noun: &str) -> String {
+pub fn counted(count: u64, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }

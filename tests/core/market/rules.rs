@@ -152,7 +152,7 @@ impl RiderRule for Choosy {
 fn a_surge_ends_at_the_band_of_the_co_op() {
     let mut cluster = cluster(1);
     let car = add(&mut cluster, Role::Driver, Choosy);
-    cluster.tell_coop(car, CoopCommand::Rules(hailmesh_sim::day::profile().rules())).unwrap();
+    cluster.tell_coop(car, CoopCommand::Rules(crate::coop::rules(1))).unwrap();
     cluster.go_online(car, HERE, profile(AcceptMode::Auto));
     cluster.run(1_000);
     assert_eq!(surge_of(&cluster, car), Some(1_200));

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use hailmesh_market::rules::{Car, DriverRule, Request, RiderRule, Surroundings};
 use hailmesh_sim::scenario::GridCity;
-use hailmesh_sim::{Batch, BuiltIn, City, Dispatcher, Order, Report, report};
+use hailmesh_sim::{Batch, BuiltIn, City, Dispatcher, Order, Report};
 use hailmesh_types::{GeoPoint, Money, Tariff};
 
 fn grid() -> GridCity {
@@ -171,8 +171,6 @@ fn a_dispatcher_runs_under_its_own_name() {
     let mine = town().dispatch(5, Mine(|batch| BuiltIn::Batched.assign(batch)));
     let batched = town().dispatch(5, BuiltIn::Batched);
     mine.assert_that("Mine.wait_s.mean == batched.wait_s.mean", &[&batched]);
-    let text = report::markdown(&mine.document(&[&batched]), &Default::default(), &Default::default(), None);
-    assert!(text.contains("| Mine |"));
     assert!(mine.rides_csv(&[]).contains("\nMine,16,") && mine.to_string().starts_with("Mine"));
     let moved = town().dispatch(
         5,

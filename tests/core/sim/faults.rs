@@ -4,7 +4,7 @@
 //! ```text
 //! cargo test --test sim faults:: -- --nocapture
 //! HAILMESH_FAULT_SEED=17 cargo test --test sim faults:: -- --nocapture
-//! cargo run --release -p hailmesh-sim --example faults -- --seeds 0..1000000
+//! cargo run --release -p hailmesh-sim-tools --example faults -- --seeds 0..1000000
 //! ```
 
 use std::io::Write as _;

@@ -2,7 +2,6 @@
 
 mod adversaries;
 mod baseline;
-mod coop;
 mod crashes;
 mod drivers;
 mod effect_hash;
@@ -10,9 +9,8 @@ mod experiments;
 mod faults;
 mod heading;
 mod next_ride;
-mod scenario;
+mod synthetic;
 mod times;
-mod trip_files;
 
 /// Whether searches have their full size, as in CI.
 #[expect(clippy::disallowed_methods, reason = "the user chooses the size of a run")]

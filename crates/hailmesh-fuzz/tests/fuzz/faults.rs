@@ -10,9 +10,8 @@ use hailmesh_fuzz::{
     target, vectors,
 };
 use hailmesh_market::admission::{Judgement, Stop};
-use hailmesh_sim::Scenario;
 use hailmesh_sim::cluster::SeededBug;
-use hailmesh_sim::scenario::Files;
+use hailmesh_sim_tools::trip_files::{Files, read_folder};
 use hailmesh_types::{Private, PublicKey};
 use hailmesh_wire::{
     AnyStatement, Frame, Note, Payment, Receipt, ReceiptFacts, SignatureTag, Signatures, Signed,
@@ -196,7 +195,7 @@ fn a_bug_in_the_code_around_a_marketplace() {
 fn a_loader_that_takes_or_tells_too_little() {
     let load = |[nodes, edges, requests, vehicles]: [&[u8]; 4]| {
         let files = Files { nodes, edges, requests, vehicles };
-        Scenario::from_files("fuzzed", "city", files, None).map_err(|error| error.to_string())
+        read_folder("fuzzed", "city", files, None).map_err(|error| error.to_string())
     };
     finds("errors name no file", "scenario", &|bytes| {
         scenario::run_with(bytes, &|files| load(files).map_err(|message| message.replace("city/", "")))

@@ -96,7 +96,7 @@ pub struct Checker {
     confirmed: BTreeMap<(usize, Option<PublicKey>), BTreeSet<StatementId>>,
     ended: BTreeSet<(usize, StatementId)>,
     /// The hosts that may have many rides at once (P31.7).
-    pub(crate) desks: BTreeSet<usize>,
+    pub desks: BTreeSet<usize>,
 }
 
 impl Checker {

@@ -276,7 +276,7 @@ impl Report {
         }
     }
 
-    /// This run and the others side by side, for [`report::html()`] and [`report::markdown()`].
+    /// This run and the others side by side, for the reports of `hailmesh-sim-tools`.
     #[must_use]
     pub fn document(&self, others: &[&Self]) -> report::Report {
         let named =
@@ -289,7 +289,7 @@ impl Report {
         report::Report { summary, command: String::new(), settings, curves, map: None }
     }
 
-    /// The text of `rides.csv`. `ids` come from [`Scenario::with_request_ids`]; without them requests are numbered.
+    /// The text of `rides.csv`. `ids` are those of the scenario's requests; without them requests are numbered.
     #[must_use]
     pub fn rides_csv(&self, ids: &[String]) -> String {
         self.rides_csv_with(&Ids { requests: ids.to_vec(), ..Ids::default() })

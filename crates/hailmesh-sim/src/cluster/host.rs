@@ -196,7 +196,7 @@ impl Cluster {
     }
 
     /// The marketplace of a host is gone. A new one begins with the journal.
-    pub(crate) fn stop(&mut self, name: Name) {
+    pub fn stop(&mut self, name: Name) {
         self.keep_coop(name);
         let host = &mut self.hosts[name];
         host.market = None;

@@ -19,7 +19,7 @@ impl Cluster {
     }
 
     /// Lets a relay keep mail for the hosts that connect from now on.
-    pub(crate) fn keep_mail(&mut self, relay: Name) {
+    pub fn keep_mail(&mut self, relay: Name) {
         self.hosts[relay].mail = Some(MailStore::new([], HashKey::new([self.seed, 0])));
     }
 

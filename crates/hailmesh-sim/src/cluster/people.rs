@@ -235,7 +235,7 @@ impl Cluster {
 
 /// The keys of a host: one identity for ever, and a transport identity for each process. Drivers
 /// use their shift key instead of the latter.
-pub(crate) fn keys(cluster: u64, host: Name, role: Option<Role>, process: usize) -> Keys {
+pub fn keys(cluster: u64, host: Name, role: Option<Role>, process: usize) -> Keys {
     let transport = SigningKey::from_bytes(&seed(2, cluster, host, process as u64));
     Keys {
         role,

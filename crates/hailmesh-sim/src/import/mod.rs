@@ -1,23 +1,19 @@
-//! Imports trip records and maps as the files of a scenario folder.
+//! Imports a map as the files of a scenario folder.
 //!
-//! [`trips`] reads taxi trip records and makes `requests.csv` and `vehicles.csv`;
-//! [`roads`] reads an extract of OpenStreetMap and makes `nodes.csv` and `edges.csv`. Both
-//! take readers and give text: nothing here opens a file.
+//! [`roads`] reads an extract of OpenStreetMap and makes `nodes.csv` and `edges.csv`. It takes a reader and gives text:
+//! nothing here opens a file.
 
 mod osm;
-mod tlc;
 
 use std::io::Read;
 
 use hailmesh_types::{FileLimit, GeoPoint};
 
-use crate::scenario::{ScenarioError, Sheet};
+use crate::scenario::ScenarioError;
+use crate::scenario::sheet::Sheet;
 
 pub use osm::{RoadFiles, roads};
-pub use tlc::{Skipped, TripFiles, Window, trips};
 
-/// The largest file of trip records: a month of New York's yellow cabs has less than 3 GiB.
-pub const TRIPS_LIMIT: FileLimit = FileLimit::mib(8_192);
 /// The largest extract whose roads are all taken.
 pub const EXTRACT_LIMIT: FileLimit = FileLimit::mib(2_048);
 /// The largest extract of which an [`Area`] is taken.
@@ -56,7 +52,7 @@ impl Area {
     pub fn of_nodes(file: &str, reader: impl Read) -> Result<Self, ScenarioError> {
         let mut sheet = Sheet::open(file, reader, &["lat", "lon"])?;
         let mut points = Vec::new();
-        while let Some(row) = sheet.next()? {
+        while let Some(row) = sheet.next_row()? {
             points.push(row.point("lat", "lon")?);
         }
         Ok(Self::around(points).expect("a sheet without rows is an error"))
@@ -69,6 +65,3 @@ impl Area {
             && (self.south_west.lon_e7()..=self.north_east.lon_e7()).contains(&point.lon_e7())
     }
 }
-
-#[cfg(test)]
-mod tests;

@@ -276,7 +276,7 @@ fn short(value: f64) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::super::figures::tests::run;
+    use super::super::sample::run;
     use super::*;
 
     fn runs() -> Vec<Figures> {

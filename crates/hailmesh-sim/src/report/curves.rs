@@ -106,7 +106,7 @@ impl Curves {
     }
 
     /// Requests of the run.
-    pub(super) fn requested(&self) -> u64 {
+    pub fn requested(&self) -> u64 {
         self.bins.iter().map(|bin| u64::from(bin.requested)).sum()
     }
 }
@@ -137,7 +137,7 @@ fn looks(moments: &[Moment]) -> Vec<Look> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::figures::tests::run;
+    use super::super::sample::run;
     use super::*;
 
     #[test]

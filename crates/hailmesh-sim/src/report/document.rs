@@ -129,34 +129,9 @@ impl Report {
 }
 
 #[cfg(test)]
-pub(super) mod tests {
-    use super::super::figures::tests::run;
+mod tests {
+    use super::super::sample::report;
     use super::*;
-
-    /// A report of two policies, two fleets and two seeds.
-    pub(in crate::report) fn report() -> Report {
-        let mut runs = Vec::new();
-        for fleet in [10, 20] {
-            for seed in [0, 1] {
-                runs.push(run("p2p", fleet, seed, &[Some(60), Some(120 + seed), None]));
-                runs.push(run("batched:5", fleet, seed, &[Some(50), Some(100), Some(30)]));
-            }
-        }
-        Report {
-            summary: Summary {
-                scenario: "a <small> city".to_owned(),
-                requests: 3,
-                left_out: Vec::new(),
-                wall_s: 1.5,
-                peak_rss_mib: None,
-                runs: runs.iter().map(|run| Figures::of(run, 0.2)).collect(),
-            },
-            command: "hailmesh sim run grid --fleet 10,20".to_owned(),
-            settings: vec![("loss".to_owned(), "1 %".to_owned())],
-            curves: runs.iter().map(Curves::of).collect(),
-            map: None,
-        }
-    }
 
     #[test]
     fn a_report_survives_being_saved() {

@@ -47,8 +47,10 @@ pub struct DriverTable {
 impl DriverTable {
     /// The title of each column.
     pub const COLUMNS: &[&str] = &["fleet", "policy", "seed", "shown/ride", "in vain", "offered to"];
-    pub(super) const TITLE: &str = "What drivers were asked";
-    pub(super) const LEGEND: &str = "For each pickup: requests that came on a driver's screen, and yeses that \
+    /// The title of the table.
+    pub const TITLE: &str = "What drivers were asked";
+    /// What the columns mean.
+    pub const LEGEND: &str = "For each pickup: requests that came on a driver's screen, and yeses that \
                                      led to no pickup. A dispatcher offers a ride to one driver or to several at once.";
 
     /// The table of these runs. `drivers` has their figures in the same order.

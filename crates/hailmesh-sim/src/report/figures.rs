@@ -226,71 +226,9 @@ fn quantile(sorted: &[u64], share: f64) -> Option<u64> {
 }
 
 #[cfg(test)]
-pub(super) mod tests {
+mod tests {
+    use super::super::sample::run;
     use super::*;
-    use crate::outcome::Moment;
-    use crate::policy::Policy;
-    use crate::roads::Junction;
-
-    /// A run in which request `n` waits for `waits[n]` seconds, or for ever.
-    pub(in crate::report) fn run(policy: &str, fleet: u32, seed: u64, waits: &[Option<u64>]) -> RunOutcome {
-        let policy: Policy = policy.parse().expect("a policy");
-        let rides = waits.iter().enumerate().map(|(request, wait)| {
-            let requested_ms = request as u64 * 60_000;
-            let picked_up_ms = wait.map(|wait| requested_ms + wait * 1_000);
-            RideOutcome {
-                request: request as u32,
-                requested_ms,
-                vehicle: wait.map(|_| 7),
-                matched_ms: picked_up_ms.map(|at| at.saturating_sub(30_000)),
-                changes: 0,
-                promised_ms: None,
-                picked_up_ms,
-                dropped_ms: picked_up_ms.map(|at| at + 330_000),
-                set_out: wait.map(|_| Junction(0)),
-                from: Junction(1),
-                to: Junction(2),
-                pickup_m: 150,
-                pickup_ms: 30_000,
-                trip_m: 1_500,
-                trip_ms: 300_000,
-            }
-        });
-        let moments = [0, 30_000, 60_000, 90_000].map(|at_ms| Moment {
-            at_ms,
-            nodes: 10,
-            messages: 3 * at_ms / 1_000,
-            view: Some(900),
-            ..Moment::default()
-        });
-        let moments = moments.to_vec();
-        let traffic = matches!(policy, Policy::PeerToPeer).then_some(Traffic {
-            double_bookings: 0,
-            handshakes: 6,
-            conflicts: 2,
-            messages: 400,
-            bytes: 80_000,
-            node_s: 1_000.0,
-            view_share: 0.9,
-            restarts: 0,
-            delivery_p50_ms: 120,
-            delivery_p99_ms: 400,
-        });
-        RunOutcome {
-            policy,
-            fleet,
-            seed,
-            rides: rides.collect(),
-            patience_ms: 600_000,
-            run_ms: 1_800_000,
-            empty_m: 250,
-            full_m: 750,
-            traffic,
-            moments: if traffic.is_some() { moments } else { Vec::new() },
-            events: 1_000,
-            trace_hash: [0xab; 32],
-        }
-    }
 
     #[test]
     fn figures_of_a_small_run() {

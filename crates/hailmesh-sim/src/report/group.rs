@@ -57,7 +57,7 @@ pub fn groups(runs: &[Figures]) -> Vec<Group<'_>> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::figures::tests::run;
+    use super::super::sample::run;
     use super::*;
 
     #[test]

@@ -5,7 +5,6 @@ use std::fmt::Write as _;
 
 use serde::{Deserialize, Serialize};
 
-use super::html::escape;
 use crate::outcome::RunOutcome;
 use crate::roads::{Junction, Link, Roads};
 
@@ -89,37 +88,6 @@ impl Map {
         let is_line = |path: &str| path.chars().all(|c| matches!(c, 'M' | 'L' | ' ' | '.' | '-' | '0'..='9'));
         let paths = std::iter::once(&self.roads).chain(self.rides.iter().map(|ride| &ride.path));
         paths.map(String::as_str).find(|path| !is_line(path))
-    }
-
-    /// The map as SVG: short waits are blue, long ones red, lost requests dashed.
-    #[must_use]
-    pub fn svg(&self) -> String {
-        let mut svg = String::new();
-        let longest = self.rides.iter().filter_map(|ride| ride.wait_s).fold(1.0, f64::max);
-        let _ = write!(
-            svg,
-            "<svg class=\"map\" viewBox=\"-8 -8 {} {}\" role=\"img\" aria-label=\"map of rides\">\
-             <path class=\"roads\" d=\"{}\"/><g class=\"rides\">",
-            self.width.saturating_add(16),
-            self.height.saturating_add(16),
-            escape(&self.roads)
-        );
-        for ride in &self.rides {
-            let d = escape(&ride.path);
-            let _ = match ride.wait_s {
-                Some(wait) => {
-                    // From blue over violet to red.
-                    let hue = 215.0 + 145.0 * (wait / longest).clamp(0.0, 1.0);
-                    write!(
-                        svg,
-                        "<path d=\"{d}\" stroke=\"hsl({hue:.0} 80% 55%)\"><title>waited {wait:.0} s</title></path>"
-                    )
-                }
-                None => write!(svg, "<path class=\"lost\" d=\"{d}\"><title>lost</title></path>"),
-            };
-        }
-        svg.push_str("</g></svg>");
-        svg
     }
 }
 

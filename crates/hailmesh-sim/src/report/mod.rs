@@ -6,18 +6,13 @@
 //! * [`Figures`]: the figures of one run, named as `hailmesh sim run --json` prints them,
 //!   and [`Figures::metric`] to find one by its name;
 //! * [`DriverFigures`], [`DriverTable`]: what a run asked of drivers who decide by hand;
-//! * [`verdict()`], [`UnservedTable`]: how the policies compare, and why riders got no car;
-//! * [`Answer`]: how many cars a firm needs;
 //! * [`Group`]: the runs of one policy and one fleet, averaged over their seeds;
 //! * [`Summary`], [`Report`]: all runs of a command; a report also holds what its plots and
 //!   its map are drawn from, so that it can be drawn again without running anything;
-//! * [`html()`], [`markdown()`], [`rides_csv`], [`trips_geojson`], [`Replay`]: the files of `--out`;
+//! * [`rides_csv`], [`Replay`]: files of `--out`;
 //! * [`Assertion`], what a run has to reach: `p2p.served_share>=0.98`.
 
-mod answer;
 mod assertion;
-mod charts;
-mod columns;
 mod curves;
 mod document;
 mod drivers;
@@ -25,30 +20,21 @@ mod figures;
 mod first_car;
 mod group;
 mod heading;
-mod html;
 mod map;
-mod markdown;
 mod replay;
 mod rides;
+pub mod sample;
 mod search_times;
-mod trips;
-mod verdict;
 
-pub use answer::{Answer, ServiceLevel};
 pub use assertion::{Assertion, AssertionError, Failed};
-pub use columns::{Column, LEGEND, NODES, PEOPLE};
-pub use curves::{Bin, Curves};
+pub use curves::{Bin, Curves, Look};
 pub use document::{CURRENCY_LABEL, REPORT_LIMIT, Report, ReportError, Summary};
 pub use drivers::{DriverFigures, DriverTable};
 pub use figures::{Figures, METRICS, Pickup, Wait, metric_names};
 pub use first_car::FirstCar;
 pub use group::{Group, groups};
 pub use heading::HeadingRides;
-pub use html::html;
 pub use map::{Map, MapRide};
-pub use markdown::markdown;
 pub use replay::Replay;
 pub use rides::rides_csv;
 pub use search_times::SearchTimes;
-pub use trips::{EPOCH_S, trips_geojson};
-pub use verdict::{UnservedTable, verdict};

@@ -47,7 +47,7 @@ fn seconds(ms: u64) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::super::figures::tests::run;
+    use super::super::sample::run;
     use super::*;
 
     #[test]

@@ -102,7 +102,7 @@ impl Roads {
     }
 
     /// The map that nodes have.
-    pub(crate) fn known_map(&self) -> Option<Network> {
+    pub fn known_map(&self) -> Option<Network> {
         let whole = || self.map.as_deref().cloned().or_else(|| self.junction_graph().to_network().ok());
         match self.knowledge {
             Knowledge::NoMap => None,

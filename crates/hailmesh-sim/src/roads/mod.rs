@@ -257,7 +257,7 @@ impl Roads {
     }
 
     /// The straight line between two junctions, metres. It is taken on a plane, which is quick and good within a region.
-    pub(crate) fn line_m(&self, from: Junction, to: Junction) -> u32 {
+    pub fn line_m(&self, from: Junction, to: Junction) -> u32 {
         let [from, to] = [from, to].map(|junction| self.point(junction));
         let east = from.degrees_east_to(to) * from.lat().to_radians().cos();
         (east.hypot(to.lat() - from.lat()) * METRES_PER_DEGREE) as u32

@@ -27,7 +27,8 @@ impl Roads {
         Drive { ms: self.times.of_cars.as_ref().map_or(plain.ms, estimate), ..plain }
     }
 
-    pub(crate) fn routed(&self, from: Junction, to: Junction, t_ms: u64) -> RoutedDrive {
+    /// A drive on the plain map, from which a model of times makes its estimate.
+    pub fn routed(&self, from: Junction, to: Junction, t_ms: u64) -> RoutedDrive {
         self.routed_in(from, to, t_ms, self.drive(from, to).ms)
     }
 
@@ -40,7 +41,7 @@ impl Roads {
     }
 
     /// Replaces the models that are given.
-    pub(crate) fn set_times(&mut self, of_cars: Option<TimeModel>, of_nodes: Option<TimeModel>) {
+    pub fn set_times(&mut self, of_cars: Option<TimeModel>, of_nodes: Option<TimeModel>) {
         self.times = Times { of_cars: of_cars.or(self.times.of_cars.take()), of_nodes };
         if let Kind::Network { estimators, .. } = &mut self.kind {
             *estimators = Arc::default();
@@ -48,7 +49,7 @@ impl Roads {
     }
 
     /// Sets the clock of a fitted map, so that a run's first hour is that of its trips.
-    pub(crate) fn with_clock(mut self, utc_offsets: &[(i64, i64)]) -> Self {
+    pub fn with_clock(mut self, utc_offsets: &[(i64, i64)]) -> Self {
         if let Some(times) =
             self.times.of_cars.take().map(|times| times.with_utc_offsets(utc_offsets.to_vec()))
         {

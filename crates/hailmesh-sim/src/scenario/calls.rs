@@ -12,7 +12,7 @@ use super::{DEFAULT_SEATS, Operations, Scenario, TripRequest};
 use crate::roads::{Junction, Roads};
 
 /// The maximum time between the call of a booked car and its pickup.
-pub(super) const CALL_LEAD_MAX_MS: u64 = DRIVE_MAX.as_millis() as u64;
+pub const CALL_LEAD_MAX_MS: u64 = DRIVE_MAX.as_millis() as u64;
 /// A booked car has this time to spare, and this part of its drive.
 const CALL_MARGIN_MS: u64 = 300_000;
 const DRIVE_MARGIN_DIVISOR: u64 = 5;

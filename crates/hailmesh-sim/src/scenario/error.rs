@@ -194,7 +194,7 @@ pub enum ScenarioError {
 impl ScenarioError {
     /// For a fault of one row, after which the others can be read, a word for the reason:
     /// [`LeftOut::reason`](super::LeftOut::reason).
-    pub(crate) fn of_row(&self) -> Option<&str> {
+    pub fn of_row(&self) -> Option<&str> {
         match self {
             Self::Fields { .. } => Some("fields"),
             Self::Value { column, .. } => Some(column),

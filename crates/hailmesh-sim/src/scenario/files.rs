@@ -1,13 +1,12 @@
-//! The four files of a scenario folder.
+//! The names of the four files of a scenario folder, and the reader of its roads.
 
 use std::collections::BTreeMap;
 use std::io::Read;
 
 use hailmesh_types::GeoPoint;
 
-use super::TableFile;
 use super::sheet::{Row, Sheet};
-use super::{LeftOut, Reading, Scenario, ScenarioError, TripFormat};
+use super::{LeftOut, ScenarioError};
 use crate::quoted::quoted;
 use crate::roads::{
     Junction, Link, MAX_JUNCTIONS, MAX_LINK_KM, MAX_SPEED_KMH, MIN_SPEED_KMH, Roads, RoadsError, largest_part,
@@ -23,26 +22,15 @@ pub const REQUESTS: &str = "requests.csv";
 /// File of the cars: `vehicle_id,lat,lon,seats`.
 pub const VEHICLES: &str = "vehicles.csv";
 
-/// Readers of the four files. Columns are found by their names; others are ignored.
-#[derive(Debug)]
-pub struct Files<R> {
-    /// The reader of the junctions, [`NODES`].
-    pub nodes: R,
-    /// The reader of the links, [`EDGES`].
-    pub edges: R,
-    /// The reader of the demand, [`REQUESTS`].
-    pub requests: R,
-    /// The reader of the cars, [`VEHICLES`].
-    pub vehicles: R,
-}
-
 /// Roads, and what else their tables say.
 #[derive(Debug)]
 pub struct RoadReading {
-    pub(super) roads: Roads,
+    /// The roads.
+    pub roads: Roads,
     /// The `node` of each junction.
-    pub(super) numbers: Vec<u64>,
-    pub(super) left_out: Vec<LeftOut>,
+    pub numbers: Vec<u64>,
+    /// The junctions that were left out.
+    pub left_out: Vec<LeftOut>,
 }
 
 impl From<Roads> for RoadReading {
@@ -97,83 +85,8 @@ impl RoadReading {
     }
 }
 
-fn read_folder(
-    name: &str,
-    folder: &str,
-    roads: RoadReading,
-    requests: impl Read,
-    vehicles: impl Read,
-) -> Result<Reading, ScenarioError> {
-    let requests = TableFile::csv(&path(folder, REQUESTS), requests);
-    let trips = Reading::of_trips(name, roads, requests, &TripFormat::default(), &|_| None)?;
-    trips.with_cars(TableFile::csv(&path(folder, VEHICLES), vehicles))
-}
-
-impl Scenario {
-    /// Reads a scenario folder. `folder` names it in errors; `uniform_speed_kmh` replaces
-    /// the speeds of all links (which still have to be valid). Wrong requests and cars, those more than
-    /// 5 km from every junction, and junctions that are cut off are left out ([`Scenario::left_out`]).
-    ///
-    /// # Errors
-    /// The first fault in the order of nodes, edges, requests, vehicles: file, line,
-    /// column, value, and what is allowed. A wrong request or car is a fault only if most
-    /// rows of its file are wrong.
-    pub fn from_files<R: Read>(
-        name: &str,
-        folder: &str,
-        files: Files<R>,
-        uniform_speed_kmh: Option<f64>,
-    ) -> Result<Self, ScenarioError> {
-        let roads = RoadReading::of_tables(folder, files.nodes, files.edges, uniform_speed_kmh)?;
-        read_folder(name, folder, roads, files.requests, files.vehicles).map(|reading| reading.scenario)
-    }
-
-    /// Reads a scenario's requests and cars onto the given roads, such as those of a map ([`Roads::of_map`]).
-    ///
-    /// # Errors
-    /// The first fault in the requests or vehicles, as in [`Scenario::from_files`].
-    pub fn on_roads<R: Read>(
-        name: &str,
-        folder: &str,
-        roads: Roads,
-        requests: R,
-        vehicles: R,
-    ) -> Result<Self, ScenarioError> {
-        Self::with_request_ids(name, folder, roads, requests, vehicles).map(|(scenario, _)| scenario)
-    }
-
-    /// As [`Scenario::on_roads`], and also returns the `request_id` of each of the scenario's requests.
-    ///
-    /// # Errors
-    /// Those of [`Scenario::on_roads`].
-    pub fn with_request_ids<R: Read>(
-        name: &str,
-        folder: &str,
-        roads: Roads,
-        requests: R,
-        vehicles: R,
-    ) -> Result<(Self, Vec<String>), ScenarioError> {
-        let reading = read_folder(name, folder, roads.into(), requests, vehicles)?;
-        Ok((reading.scenario, reading.ids.requests))
-    }
-}
-
-impl Roads {
-    /// Reads [`NODES`] and [`EDGES`] alone, as [`Scenario::from_files`] does.
-    ///
-    /// # Errors
-    /// The first fault in the nodes or edges: file, line, column, value, and what is allowed.
-    pub fn from_files<R: Read>(
-        folder: &str,
-        nodes: R,
-        edges: R,
-        uniform_speed_kmh: Option<f64>,
-    ) -> Result<Self, ScenarioError> {
-        RoadReading::of_tables(folder, nodes, edges, uniform_speed_kmh).map(|reading| reading.roads)
-    }
-}
-
-fn path(folder: &str, file: &str) -> String {
+/// The name of a file of a scenario folder in errors.
+pub fn path(folder: &str, file: &str) -> String {
     match folder.trim_end_matches('/') {
         "" => file.to_owned(),
         folder => format!("{folder}/{file}"),
@@ -191,7 +104,7 @@ impl Nodes {
     fn read(file: String, reader: impl Read) -> Result<Self, ScenarioError> {
         let mut nodes = Self { file, points: Vec::new(), numbers: BTreeMap::new() };
         let mut sheet = Sheet::open(&nodes.file, reader, &["node", "lat", "lon"])?;
-        while let Some(row) = sheet.next()? {
+        while let Some(row) = sheet.next_row()? {
             if nodes.points.len() == MAX_JUNCTIONS {
                 let reason = format!("more junctions than the limit of {MAX_JUNCTIONS}");
                 return Err(ScenarioError::Unreadable { file: row.file.to_owned(), reason });
@@ -263,7 +176,7 @@ fn read_links(
     }
     let mut links = Vec::new();
     let mut sheet = Sheet::open(&file, reader, &["from", "to", "length_km", "speed_kmh"])?;
-    while let Some(row) = sheet.next()? {
+    while let Some(row) = sheet.next_row()? {
         let (from, to) = (nodes.junction(&row, "from")?, nodes.junction(&row, "to")?);
         let length_km = row.number("length_km", "a number of km, more than 0 and at most 100", |value| {
             value > 0.0 && value <= MAX_LINK_KM

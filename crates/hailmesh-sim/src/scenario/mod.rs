@@ -1,50 +1,21 @@
 //! Who wants to go where, and which cars there are.
 //!
-//! A [`Scenario`] comes from a folder of four CSV files ([`Files`]), from a user's trips ([`Reading`]), from a synthetic
-//! [`GridCity`], or from a TOML [`Description`] that names one of them. Nothing here opens
-//! a file: readers are arguments, and names are given only for error messages.
+//! A [`Scenario`] comes from a synthetic [`GridCity`], or from tables that `hailmesh-sim-tools` reads. A TOML
+//! [`Description`] names one of them. Nothing here opens a file: readers are arguments, and names are given only for
+//! error messages.
 
 mod calls;
-mod cars;
-mod columns;
-mod dates;
 mod description;
-mod doubts;
-mod durations;
 mod error;
-mod evidence;
-mod field;
 mod files;
-mod fixed_stands;
 mod form;
 mod grid;
-mod hires;
 mod left_out;
 mod lines;
-mod minimum_fleet;
-mod names;
 mod number;
 mod operations;
-mod period;
-mod places;
-mod reading;
-mod recorded;
-mod records;
-mod repeats;
-mod run_clock;
-mod sample;
-mod sheet;
-mod speeds;
-mod stands;
-mod tables;
-mod timeline;
-mod times;
-mod trips;
-mod understood;
-mod units;
-mod untimed;
-mod values;
-pub mod zones;
+pub mod sheet;
+pub mod stands;
 
 use std::sync::Arc;
 
@@ -52,34 +23,20 @@ use hailmesh_types::{FileLimit, GeoPoint};
 
 use crate::roads::{Junction, Knowledge, KnowledgeError, Roads, RoadsError};
 
-pub use columns::{RECORD_COLUMNS, TRIP_COLUMNS};
-pub use dates::{DateOrder, Days};
+pub use calls::CALL_LEAD_MAX_MS;
 pub use description::{Description, Prices, Source};
 pub use error::ScenarioError;
-pub use files::{EDGES, Files, NODES, REQUESTS, RoadReading, VEHICLES};
+pub use files::{EDGES, NODES, REQUESTS, RoadReading, VEHICLES, path};
 pub use grid::{Centre, GridCity};
 pub use left_out::LeftOut;
-pub use operations::Operations;
-pub use places::Geocoder;
-pub use reading::{Ids, Reading};
-pub use recorded::{FittedTrips, RecordedTrips};
-pub use speeds::TimeCheck;
-pub use tables::{Table, TableFile};
-pub use trips::TripFormat;
-pub use units::TimeUnit;
-pub use untimed::UntimedTrips;
+pub use operations::{Operations, Shift};
 
 pub(crate) use calls::Calls;
-pub(crate) use cars::DEFAULT_SEATS;
-pub(crate) use dates::Written;
 pub(crate) use form::not_pbf;
-pub(crate) use left_out::RowFilter;
 pub(crate) use lines::Limited;
 pub(crate) use operations::RETURN_DELAY_MS;
-pub(crate) use places::SNAP_DISTANCE_MAX_M;
-pub(crate) use sheet::{Row, Sheet};
 
-/// The size limit of each of the four [`Files`].
+/// The size limit of each of the four files of a scenario folder.
 pub const TABLE_LIMIT: FileLimit = FileLimit::mib(2_048);
 /// The size limit of a [`Description`].
 pub const DESCRIPTION_LIMIT: FileLimit = FileLimit::kib(256);
@@ -90,6 +47,12 @@ pub const PATIENCE_MS: u64 = 600_000;
 pub const BOARDING_MS: u64 = 30_000;
 /// How long a run goes on after the demand ends, unless a description says otherwise.
 pub const DRAIN_MS: u64 = 600_000;
+/// The seats of a car of which no file says otherwise.
+pub const DEFAULT_SEATS: u8 = 4;
+/// A place farther from every junction is not on these roads, metres. Nearer ones are served
+/// by nodes and dispatchers alike; from far away nodes hear nothing of each other, while a
+/// dispatcher would pick all of them up at the edge of the city.
+pub const SNAP_DISTANCE_MAX_M: f64 = 5_000.0;
 
 /// A request for a ride.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -125,6 +88,19 @@ impl VehicleStart {
     pub const fn has_seats_for(&self, request: &TripRequest) -> bool {
         self.seats >= request.party
     }
+}
+
+/// What tables call the parts of a scenario, in the scenario's order. A list is empty where there is no table.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Ids {
+    /// The `request_id` of each request.
+    pub requests: Vec<String>,
+    /// The `vehicle_id` of each car.
+    pub vehicles: Vec<String>,
+    /// The `node` of each junction.
+    pub junctions: Vec<u64>,
+    /// The time of each request on the file's clock, or in the file's seconds.
+    pub times: Vec<String>,
 }
 
 /// A city, its demand and its cars.

@@ -2,10 +2,9 @@
 
 use hailmesh_types::{Period, Periods, Tariff};
 
-use super::period::DAY_MS;
-use super::run_clock::RunClock;
 use super::{Scenario, stands};
 use crate::roads::Junction;
+use crate::start_time::{DAY_MS, FIRST_MONDAY_MS, lead_ms};
 
 /// How long a car is idle before it returns to its stand.
 pub(crate) const RETURN_DELAY_MS: u64 = 120_000;
@@ -16,10 +15,11 @@ const RETURN_DRIVE_MIN_MS: u32 = 300_000;
 
 /// The daily working time of a car. A ride that is agreed by its end is still driven.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Shift {
+pub struct Shift {
     /// Since the start of the run, on any day.
-    pub(super) start_ms: i64,
-    pub(super) length_ms: i64,
+    pub start_ms: i64,
+    /// How long the car works.
+    pub length_ms: i64,
 }
 
 /// How a firm runs its cars. By default, cars always work and stay where their rides end, and no trip is booked.
@@ -35,23 +35,24 @@ pub struct Operations {
     /// The seed that chooses the first car of the fleet.
     pub(super) seed: u64,
     /// For each car.
-    pub(super) shifts: Vec<Option<Shift>>,
+    pub shifts: Vec<Option<Shift>>,
     /// For each request, how long before its time it was booked.
-    pub(super) notices_ms: Vec<u64>,
+    pub notices_ms: Vec<u64>,
     /// For each request, the result of [`Operations::hire_ms`].
-    pub(super) hires_ms: Vec<u64>,
+    pub hires_ms: Vec<u64>,
 }
 
 impl Operations {
     /// Operations with these periods, in a run that begins at midnight before a Monday.
     pub(crate) fn with_periods(periods: &[Period]) -> Self {
         let mut operations = Self::default();
-        operations.set_periods(periods, &RunClock::default());
+        operations.set_periods(periods, vec![(0, lead_ms(FIRST_MONDAY_MS) / 1_000)]);
         operations
     }
 
-    pub(super) fn set_periods(&mut self, periods: &[Period], clock: &RunClock) {
-        self.periods = Periods { list: periods.to_vec(), utc_offsets: clock.with_weekdays().utc_offsets() };
+    /// Sets the periods of the cars' tariff, with the offsets that turn simulated clocks into those of the town.
+    pub fn set_periods(&mut self, periods: &[Period], utc_offsets: Vec<(i64, i64)>) {
+        self.periods = Periods { list: periods.to_vec(), utc_offsets };
     }
 
     /// The tariff at a time of the run.
@@ -74,26 +75,28 @@ impl Operations {
         (works, at_ms + since_start_ms.abs_diff(if works { shift.length_ms } else { DAY_MS }))
     }
 
-    pub(crate) fn works(&self, car: u32, at_ms: u64) -> bool {
+    /// Whether a car works at a time.
+    pub fn works(&self, car: u32, at_ms: u64) -> bool {
         self.shift_at(car, at_ms).0
     }
 
     /// How long before its time a request was booked; zero for a street ride.
-    pub(crate) fn notice_ms(&self, request: u32) -> u64 {
+    pub fn notice_ms(&self, request: u32) -> u64 {
         self.notices_ms.get(request as usize).copied().unwrap_or(0)
     }
 
-    pub(crate) fn booking_count(&self) -> usize {
+    /// The number of requests that were booked.
+    pub fn booking_count(&self) -> usize {
         self.notices_ms.iter().filter(|ms| **ms > 0).count()
     }
 
     /// How long a request keeps its car beyond its drive on the map.
-    pub(crate) fn hire_ms(&self, request: u32) -> u64 {
+    pub fn hire_ms(&self, request: u32) -> u64 {
         self.hires_ms.get(request as usize).copied().unwrap_or(0)
     }
 
     /// When a request that is picked up at its time frees its car.
-    pub(crate) fn end_ms(&self, scenario: &Scenario, request: u32) -> u64 {
+    pub fn end_ms(&self, scenario: &Scenario, request: u32) -> u64 {
         let trip = &scenario.requests[request as usize];
         let drive = scenario.roads.drive_at(trip.from_junction, trip.to_junction, trip.t_ms);
         trip.t_ms + scenario.boarding_ms + u64::from(drive.ms) + self.hire_ms(request)

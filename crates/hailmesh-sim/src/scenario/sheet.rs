@@ -7,7 +7,6 @@ use hailmesh_types::{FileLimit, GeoPoint};
 
 use super::lines::Lines;
 use super::number::{self, DecimalMark};
-use super::tables::Table;
 use super::{ScenarioError, TABLE_LIMIT};
 use crate::quoted::quoted;
 
@@ -16,7 +15,7 @@ const HEADER_LINES_MAX: usize = 50;
 /// Maximum number of further lines of a row whose quoted field has line breaks.
 const CONTINUED_LINES_MAX: usize = 16;
 /// Maximum number of people of a party and of seats of a car: what nodes can say.
-pub(super) const MAX_PEOPLE: u64 = 16;
+pub const MAX_PEOPLE: u64 = 16;
 /// The first lines and columns whose values show what the columns hold, and the characters of a cell that count.
 const SAMPLE_LINES: usize = 1_000;
 const SAMPLE_COLUMNS_MAX: usize = 256;
@@ -25,7 +24,7 @@ const SAMPLE_CHARS_MAX: usize = 64;
 /// A CSV file with named columns, in UTF-8 or UTF-16, separated by commas, semicolons, tabs,
 /// bars or what a line `sep=` names. A quoted field may have line breaks if that makes its row whole, so that a
 /// forgotten quote costs one row and not all that follow.
-pub(crate) struct Sheet<'a> {
+pub struct Sheet<'a> {
     file: String,
     lines: Lines<'a>,
     splitter: Splitter,
@@ -40,20 +39,30 @@ pub(crate) struct Sheet<'a> {
     is_grid: bool,
 }
 
+/// The text of a table.
+pub struct TableText<'a> {
+    /// The table as CSV.
+    pub text: Box<dyn Read + 'a>,
+    /// Whether it is a sheet of a workbook, whose rows have commas and end with their last filled cell.
+    pub is_grid: bool,
+}
+
 /// A column: its name here, and how files spell it.
 type Column<'s> = (&'static str, &'s [&'s str]);
 
 /// A wanted column, and where the file has it.
 #[derive(Clone)]
-pub(crate) struct FoundColumn {
-    pub(crate) name: &'static str,
-    pub(crate) index: usize,
+pub struct FoundColumn {
+    /// The column's name here.
+    pub name: &'static str,
+    /// The column's place in the header, from 0.
+    pub index: usize,
     /// The column's name in errors.
-    pub(crate) shown: String,
+    pub shown: String,
 }
 
 /// What a line is as a header: the wanted columns, or how many of them it has and what is wrong.
-pub(crate) type Finding = Result<Vec<FoundColumn>, (usize, ScenarioError)>;
+pub type Finding = Result<Vec<FoundColumn>, (usize, ScenarioError)>;
 
 /// Finds columns in the fields of a header, with the first cells below each field.
 type Finder<'f> = &'f dyn Fn(&[&str], &[Vec<String>]) -> Finding;
@@ -132,18 +141,14 @@ fn named_separator(line: &str) -> Option<u8> {
 }
 
 /// The name of a column in small letters, with `_` between its words. numpy begins a header with `#`.
-pub(super) fn name(field: &str) -> String {
+pub fn name(field: &str) -> String {
     let words = field.trim_start_matches('#').split(|c: char| c.is_whitespace() || c == '-');
     words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join("_").to_ascii_lowercase()
 }
 
 impl<'a> Sheet<'a> {
     /// Reads the header.
-    pub(crate) fn open(
-        file: &str,
-        reader: impl Read + 'a,
-        columns: &[&'static str],
-    ) -> Result<Self, ScenarioError> {
+    pub fn open(file: &str, reader: impl Read + 'a, columns: &[&'static str]) -> Result<Self, ScenarioError> {
         let columns: Vec<(&str, &[&str])> =
             columns.iter().map(|name| (*name, std::slice::from_ref(name))).collect();
         Self::open_spelled(file, reader, TABLE_LIMIT, &columns, &[])
@@ -151,20 +156,20 @@ impl<'a> Sheet<'a> {
 
     /// Reads the header; each column has one of several spellings, and some may be
     /// missing. Capitals and blanks around a name do not matter.
-    pub(crate) fn open_spelled(
+    pub fn open_spelled(
         file: &str,
         reader: impl Read + 'a,
         limit: FileLimit,
         columns: &[Column<'_>],
         optional: &[Column<'_>],
     ) -> Result<Self, ScenarioError> {
-        Self::of_table(file, Table::csv(reader), limit, columns, optional)
+        Self::of_table(file, TableText { text: Box::new(reader), is_grid: false }, limit, columns, optional)
     }
 
     /// [`Sheet::open_spelled`] for a table that may be part of a workbook.
-    pub(super) fn of_table(
+    pub fn of_table(
         file: &str,
-        table: Table<'a>,
+        table: TableText<'a>,
         limit: FileLimit,
         columns: &[Column<'_>],
         optional: &[Column<'_>],
@@ -176,16 +181,15 @@ impl<'a> Sheet<'a> {
     }
 
     /// Reads the header, whose columns `find` recognises. An empty file is told to have the columns `expected`.
-    pub(crate) fn open_with(
+    pub fn open_with(
         file: &str,
-        table: Table<'a>,
+        TableText { text, is_grid }: TableText<'a>,
         limit: FileLimit,
         expected: &str,
         find: Finder<'_>,
     ) -> Result<Self, ScenarioError> {
         let unreadable = |reason| ScenarioError::Unreadable { file: file.to_owned(), reason };
-        let is_grid = table.sheet.is_some();
-        let mut lines = Lines::open(table.text, limit).map_err(unreadable)?;
+        let mut lines = Lines::open(text, limit).map_err(unreadable)?;
         let Some(Header { line, text, splitter, finding }) =
             Header::find(&mut lines, is_grid.then_some(b','), find).map_err(unreadable)?
         else {
@@ -208,20 +212,20 @@ impl<'a> Sheet<'a> {
     }
 
     /// Shows the fields of the header to `look`, with the next cells below each field.
-    pub(super) fn survey<T>(&mut self, look: fn(&[&str], &[Vec<String>]) -> T) -> T {
+    pub fn survey<T>(&mut self, look: fn(&[&str], &[Vec<String>]) -> T) -> T {
         let sample = self.splitter.sample(&mut self.lines).unwrap_or_default();
         self.splitter.split(&self.header);
         look(&self.splitter.all(), &sample)
     }
 
     /// The wanted columns that the file has.
-    pub(crate) fn columns(&self) -> &[FoundColumn] {
+    pub fn columns(&self) -> &[FoundColumn] {
         &self.wanted
     }
 
     /// The next row; a file without any is an error. After an error of a row
     /// ([`ScenarioError::of_row`]) the next one can be read.
-    pub(crate) fn next(&mut self) -> Result<Option<Row<'_>>, ScenarioError> {
+    pub fn next_row(&mut self) -> Result<Option<Row<'_>>, ScenarioError> {
         loop {
             let unreadable = |reason| ScenarioError::Unreadable { file: self.file.clone(), reason };
             let Some(line) = self.lines.next().map_err(unreadable)? else { break };
@@ -424,16 +428,18 @@ impl Splitter {
 }
 
 /// A row of a [`Sheet`].
-pub(crate) struct Row<'a> {
-    pub(crate) file: &'a str,
-    pub(crate) line: u64,
+pub struct Row<'a> {
+    /// The file's name in errors.
+    pub file: &'a str,
+    /// The line on which the row begins.
+    pub line: u64,
     wanted: &'a [FoundColumn],
     fields: &'a Splitter,
 }
 
 impl Row<'_> {
     /// What is written in a column, without blanks around it; nothing if it is missing.
-    pub(crate) fn text(&self, column: &str) -> &str {
+    pub fn text(&self, column: &str) -> &str {
         self.found(column).map_or("", |found| self.fields.field(found.index))
     }
 
@@ -442,19 +448,19 @@ impl Row<'_> {
     }
 
     /// The cells that belong to no wanted column, each after its index.
-    pub(super) fn unused_cells(&self) -> impl Iterator<Item = (usize, &str)> {
+    pub fn unused_cells(&self) -> impl Iterator<Item = (usize, &str)> {
         let unused =
             (0..self.fields.fields).filter(|index| self.wanted.iter().all(|found| found.index != *index));
         unused.map(|index| (index, self.fields.field(index)))
     }
 
     /// Whether the file has a column.
-    pub(crate) fn has(&self, column: &str) -> bool {
+    pub fn has(&self, column: &str) -> bool {
         self.found(column).is_some()
     }
 
     /// The error of a value.
-    pub(crate) fn refuse(&self, column: &str, expected: impl Into<String>) -> ScenarioError {
+    pub fn refuse(&self, column: &str, expected: impl Into<String>) -> ScenarioError {
         ScenarioError::Value {
             file: self.file.to_owned(),
             line: self.line,
@@ -465,7 +471,7 @@ impl Row<'_> {
     }
 
     /// A number that meets a condition; NaN meets none.
-    pub(crate) fn number(
+    pub fn number(
         &self,
         column: &str,
         expected: &str,
@@ -480,7 +486,7 @@ impl Row<'_> {
     }
 
     /// A whole number in a range, both ends included.
-    pub(crate) fn whole(&self, column: &str, low: u64, high: u64) -> Result<u64, ScenarioError> {
+    pub fn whole(&self, column: &str, low: u64, high: u64) -> Result<u64, ScenarioError> {
         let number = number::whole(self.text(column), || self.mark(), low..=high);
         number.ok_or_else(|| {
             let range =
@@ -500,20 +506,20 @@ impl Row<'_> {
     }
 
     /// A number of people.
-    pub(crate) fn people(&self, column: &str) -> Result<u8, ScenarioError> {
+    pub fn people(&self, column: &str) -> Result<u8, ScenarioError> {
         let people = self.whole(column, 1, MAX_PEOPLE)?;
         u8::try_from(people)
             .map_err(|_| self.refuse(column, format!("a whole number from 1 to {MAX_PEOPLE}")))
     }
 
     /// The people of a trip. A meter writes 0, or nothing, when the driver has not set it.
-    pub(crate) fn party(&self, column: &str) -> Result<u8, ScenarioError> {
+    pub fn party(&self, column: &str) -> Result<u8, ScenarioError> {
         let is_unset = self.text(column).is_empty() || self.whole(column, 0, 0).is_ok();
         if is_unset { Ok(1) } else { self.people(column) }
     }
 
     /// A position from two columns.
-    pub(crate) fn point(&self, lat: &str, lon: &str) -> Result<GeoPoint, ScenarioError> {
+    pub fn point(&self, lat: &str, lon: &str) -> Result<GeoPoint, ScenarioError> {
         let is_lat = |value| (-90.0..=90.0).contains(&value);
         let is_lon = |value| (-180.0..=180.0).contains(&value);
         let lat_degrees = self.number(lat, "degrees from -90 to 90", is_lat).map_err(|error| {
@@ -525,7 +531,7 @@ impl Row<'_> {
     }
 
     /// The error of a latitude that is probably a longitude.
-    pub(crate) fn exchanged(&self, lat: &str, lon: &str, expected: &str) -> ScenarioError {
+    pub fn exchanged(&self, lat: &str, lon: &str, expected: &str) -> ScenarioError {
         self.refuse(
             lat,
             format!("{expected}; did you mean {},{}?", quoted(self.text(lon)), quoted(self.text(lat))),

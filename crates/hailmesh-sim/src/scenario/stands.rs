@@ -87,7 +87,7 @@ fn districts(pickups: &mut [TripRequest], cars: usize) -> Vec<Junction> {
 }
 
 /// The pickup nearest to the median latitude and longitude of all.
-pub(super) fn middle(pickups: &mut [TripRequest]) -> Option<Junction> {
+pub fn middle(pickups: &mut [TripRequest]) -> Option<Junction> {
     let half = pickups.len().checked_sub(1)? / 2;
     let lat = pickups.select_nth_unstable_by_key(half, |trip| trip.from.lat_e7()).1.from.lat_e7();
     let lon = pickups.select_nth_unstable_by_key(half, |trip| trip.from.lon_e7()).1.from.lon_e7();

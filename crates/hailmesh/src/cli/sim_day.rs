@@ -1,7 +1,7 @@
 //! The flags of `hailmesh sim day`.
 
 use clap::{Args, value_parser};
-use hailmesh_sim::day::Day;
+use hailmesh_sim_tools::day::Day;
 
 use super::sim::share;
 

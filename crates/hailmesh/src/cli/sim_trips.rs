@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
-use hailmesh_sim::report::ServiceLevel;
-use hailmesh_sim::scenario::{DateOrder, Days, RECORD_COLUMNS, TRIP_COLUMNS, TimeUnit, TripFormat};
+use hailmesh_sim_tools::report::ServiceLevel;
+use hailmesh_sim_tools::trip_files::{DateOrder, Days, RECORD_COLUMNS, TRIP_COLUMNS, TimeUnit, TripFormat};
 use jiff::fmt::temporal::{DateTimeParser, DateTimePrinter};
 use jiff::tz::TimeZone;
 

@@ -14,7 +14,7 @@ use std::path::Path;
 use std::process::{Command, ExitCode};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use hailmesh_sim::scenario::Table;
+use hailmesh_sim_tools::trip_files::Table;
 use hailmesh_types::FileLimit;
 
 use self::writer::SheetHead;

@@ -1,7 +1,7 @@
 //! `hailmesh sim day`.
 
 use hailmesh_sim::city::settings::OTHER_NODE_SETTINGS;
-use hailmesh_sim::day::Day;
+use hailmesh_sim_tools::day::Day;
 use serde_json::json;
 
 use super::preset::NODE_SETTINGS_LABEL;

@@ -5,8 +5,9 @@ use std::io::{Read, Seek as _, Write as _};
 use std::path::{Path, PathBuf};
 
 use hailmesh_node::home::read_within;
-use hailmesh_sim::report::{self, DriverTable, REPORT_LIMIT, Replay, Report, UnservedTable};
+use hailmesh_sim::report::{DriverTable, REPORT_LIMIT, Replay, Report};
 use hailmesh_sim::{RunOutcome, Scenario};
+use hailmesh_sim_tools::report::{UnservedTable, html, markdown, trips_geojson};
 use hailmesh_types::plain_text;
 use serde::Serialize;
 
@@ -53,8 +54,8 @@ impl Folder {
         let drivers = DriverTable::of(&report.summary.runs, &asked.drivers);
         let unserved = UnservedTable::of(&report.summary.runs, &asked.unserved);
         let answer = asked.own.answer.as_ref();
-        self.add("report.html", report::html(report, &drivers, &unserved, answer).as_bytes())?;
-        self.add("report.md", report::markdown(report, &drivers, &unserved, answer).as_bytes())?;
+        self.add("report.html", html(report, &drivers, &unserved, answer).as_bytes())?;
+        self.add("report.md", markdown(report, &drivers, &unserved, answer).as_bytes())?;
         self.drafts.into_iter().try_for_each(|draft| {
             if self.has_report && !is_users_table(draft.path()) {
                 draft.replace()
@@ -107,7 +108,7 @@ impl Files {
     }
 
     pub(super) fn trips(&mut self, outcome: &RunOutcome, scenario: &Scenario) {
-        self.trips = report::trips_geojson(outcome, &scenario.roads, scenario.boarding_ms);
+        self.trips = trips_geojson(outcome, &scenario.roads, scenario.boarding_ms);
     }
 
     pub(super) fn report(

@@ -4,8 +4,8 @@ use std::path::Path;
 
 use hailmesh_region::{Draft, EarlierFit, Region};
 use hailmesh_roads::times::{DaysOff, TimeModel, ZoneOrigin};
-use hailmesh_sim::fit::{Accuracy, Fit, TRIPS_MIN};
-use hailmesh_sim::scenario::{FittedTrips, zones};
+use hailmesh_sim_tools::fit::{Accuracy, Fit, TRIPS_MIN};
+use hailmesh_sim_tools::trip_files::{FittedTrips, zones};
 use hailmesh_types::GeoPoint;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;

@@ -5,8 +5,10 @@ use std::io::BufReader;
 use std::path::Path;
 
 use hailmesh_node::home::open_within;
-use hailmesh_sim::import::{self, Area, EXTRACT_LIMIT, EXTRACT_WITH_AREA_LIMIT, TRIPS_LIMIT, Window};
+use hailmesh_sim::import;
+use hailmesh_sim::import::{Area, EXTRACT_LIMIT, EXTRACT_WITH_AREA_LIMIT};
 use hailmesh_sim::scenario::{EDGES, NODES, REQUESTS, TABLE_LIMIT, VEHICLES};
+use hailmesh_sim_tools::tlc::{self, TRIPS_LIMIT, Window};
 use hailmesh_types::FileLimit;
 use serde_json::json;
 
@@ -79,7 +81,7 @@ fn roads(file: &Path, folder: &Path, area: Option<Area>, out: Output) -> Result<
 
 fn demand(file: &Path, folder: &Path, window: &Window, out: Output) -> Result<(), Failure> {
     let name = file.display().to_string();
-    let made = import::trips(&name, open(file, TRIPS_LIMIT)?, window).map_err(bad)?;
+    let made = tlc::trips(&name, open(file, TRIPS_LIMIT)?, window).map_err(bad)?;
     if let Some(warning) = &made.warning {
         say(format!("warning: {warning}"));
     }

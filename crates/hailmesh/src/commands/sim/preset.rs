@@ -3,9 +3,9 @@
 use std::fmt::Write as _;
 
 use hailmesh_sim::city::{Options, Settings};
-use hailmesh_sim::report::ServiceLevel;
 use hailmesh_sim::scenario::PATIENCE_MS;
 use hailmesh_sim::{DriverModel, Knowledge, Policy};
+use hailmesh_sim_tools::report::ServiceLevel;
 
 use super::prices::Pricing;
 use crate::cli::sim::{Latency, Signatures, SimRunArgs};

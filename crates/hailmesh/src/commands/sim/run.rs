@@ -7,8 +7,10 @@ use clap::CommandFactory as _;
 use clap::parser::ValueSource;
 use hailmesh_sim::city::{Settings, Violation};
 use hailmesh_sim::policy::P2P_ALIASES;
-use hailmesh_sim::report::{Answer, CURRENCY_LABEL, Curves, Failed, Figures, Map, Replay, Report, Summary};
+use hailmesh_sim::report::{CURRENCY_LABEL, Curves, Failed, Figures, Map, Replay, Report, Summary};
 use hailmesh_sim::{Policy, Unserved};
+use hailmesh_sim_tools::report::Answer;
+use hailmesh_sim_tools::trip_files::minimum_fleet;
 
 use super::files::Files;
 use super::preset::{NODE_SETTINGS_LABEL, Setup};
@@ -47,7 +49,7 @@ pub(super) fn run(setup: &Setup, out: Output) -> Result<(Exit, Vec<Figures>), Fa
     let mut minimum_fleet_wall_s = None;
     if let Some(answer) = answer.as_mut().filter(|_| setup.searches) {
         let started = Instant::now();
-        let minimum_fleet = bench.reading.operations.minimum_fleet(&bench.scenario);
+        let minimum_fleet = minimum_fleet(&bench.reading.operations, &bench.scenario);
         minimum_fleet_wall_s = Some(started.elapsed().as_secs_f64());
         let found = search::run(bench, &policies, &seeds, minimum_fleet)?;
         answer.set_bounds(minimum_fleet, found.fixed_stands_saving);

@@ -7,8 +7,9 @@ use std::time::Instant;
 use hailmesh_sim::city::settings::RunError;
 use hailmesh_sim::city::{self, Settings, Violation};
 use hailmesh_sim::report::{DriverFigures, Figures};
-use hailmesh_sim::scenario::{Reading, VehicleStart};
+use hailmesh_sim::scenario::VehicleStart;
 use hailmesh_sim::{Policy, Scenario};
+use hailmesh_sim_tools::trip_files::{Reading, plan_stands};
 use indicatif::ProgressBar;
 
 use super::preset::Setup;
@@ -111,7 +112,7 @@ impl<'a> Runner<'a> {
         outdated.for_each(|remark| scenario::FIXED_STANDS_REMARK.clone_into(remark));
         let level_ms = self.setup.service_level().map(|level| u64::from(level.within_s) * 1_000);
         let within_ms = level_ms.unwrap_or(u64::MAX).min(self.scenario.patience_ms);
-        self.planned_cars = operations.plan_stands(&self.scenario, within_ms, seated_share(self.setup));
+        self.planned_cars = plan_stands(operations, &self.scenario, within_ms, seated_share(self.setup));
         self.scenario = self.with_placed_cars(self.scenario.vehicles.len() as u32);
         self
     }

@@ -6,10 +6,10 @@ use std::sync::{Mutex, PoisonError};
 use hailmesh_node::config::{WrittenPeriods, expand_home};
 use hailmesh_node::home::{MAP_FILE, read_within};
 use hailmesh_sim::scenario::{
-    DESCRIPTION_LIMIT, Description, EDGES, GridCity, LeftOut, NODES, Prices, REQUESTS, Reading, Source,
-    VEHICLES,
+    DESCRIPTION_LIMIT, Description, EDGES, GridCity, LeftOut, NODES, Prices, REQUESTS, Source, VEHICLES,
 };
 use hailmesh_sim::{Roads, Scenario, built_in_town};
+use hailmesh_sim_tools::trip_files::Reading;
 use hailmesh_types::{Currency, GeoPoint, Money, Period, plain_text};
 
 use super::trips;

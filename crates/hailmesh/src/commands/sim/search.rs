@@ -5,7 +5,7 @@
 
 use hailmesh_sim::Policy;
 use hailmesh_sim::city::Settings;
-use hailmesh_sim::report::{Answer, ServiceLevel};
+use hailmesh_sim_tools::report::{Answer, ServiceLevel};
 use indicatif::MultiProgress;
 
 use super::progress::{self, PastRuns};

@@ -2,7 +2,8 @@
 
 use std::ffi::OsString;
 
-use hailmesh_sim::report::{PEOPLE, groups};
+use hailmesh_sim::report::groups;
+use hailmesh_sim_tools::report::PEOPLE;
 
 use super::preset::Setup;
 use super::run::{self, unique};

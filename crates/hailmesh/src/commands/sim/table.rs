@@ -5,11 +5,12 @@ use std::io::{self, IsTerminal as _};
 
 use hailmesh_sim::city::settings::REAL_NODE_SETTINGS;
 use hailmesh_sim::report::{
-    self, Answer, Column, DriverFigures, DriverTable, Figures, FirstCar, Group, Report, SearchTimes, Summary,
-    UnservedTable,
+    DriverFigures, DriverTable, Figures, FirstCar, Group, Report, SearchTimes, Summary, groups,
 };
-use hailmesh_sim::scenario::{LeftOut, TimeCheck};
+use hailmesh_sim::scenario::LeftOut;
 use hailmesh_sim::{Knowledge, Unserved};
+use hailmesh_sim_tools::report::{self, Answer, Column, UnservedTable};
+use hailmesh_sim_tools::trip_files::TimeCheck;
 use serde::{Deserialize, Serialize};
 
 use super::preset::{DRIVERS_LABEL, NODE_SETTINGS_LABEL, PRESET_LABEL, SWEPT_LABEL};
@@ -176,7 +177,7 @@ fn print(report: &Report, details: &RunDetails, out: Output) -> Result<(), Failu
         let heads = heads(columns, report.currency());
         out.table(&Vec::from_iter(heads.iter().map(String::as_str)), rows(columns, groups, report.currency()))
     };
-    let groups = report::groups(&summary.runs);
+    let groups = groups(&summary.runs);
     match &details.own.answer {
         Some(answer) => {
             out.line(one_line(&answer.headline()))?;

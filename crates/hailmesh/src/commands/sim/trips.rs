@@ -10,10 +10,8 @@ use hailmesh_region::{Draft, Region};
 use hailmesh_roads::{Network, Rights, Speeds};
 use hailmesh_sim::Roads;
 use hailmesh_sim::city::Settings;
-use hailmesh_sim::scenario::{
-    EDGES, NODES, REQUESTS, Reading, RecordedTrips, RoadReading, ScenarioError, TABLE_LIMIT, TableFile,
-    VEHICLES,
-};
+use hailmesh_sim::scenario::{EDGES, NODES, REQUESTS, RoadReading, ScenarioError, TABLE_LIMIT, VEHICLES};
+use hailmesh_sim_tools::trip_files::{Reading, RecordedTrips, TableFile};
 use hailmesh_types::GeoPoint;
 use tokio::runtime::Handle;
 

@@ -1,7 +1,8 @@
 //! The identity key (P17).
 
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
 use hailmesh_types::{FileLimit, PeerKey, PublicKey, Timestamp};
@@ -10,9 +11,9 @@ use zeroize::Zeroizing;
 use crate::home_types::HomeError;
 
 /// Least work factor accepted for reading (P17.2).
-pub(crate) const WORK_LOG2_MIN: u8 = 17;
+pub const WORK_LOG2_MIN: u8 = 17;
 /// Greatest work factor accepted for reading: a file must not block a node. It takes 1 GiB of memory.
-pub(crate) const WORK_LOG2_MAX: u8 = 20;
+pub const WORK_LOG2_MAX: u8 = 20;
 /// Greatest size of a key file; real ones are far smaller.
 pub const KEY_FILE_LIMIT: FileLimit = FileLimit::kib(16);
 
@@ -76,6 +77,24 @@ pub enum KeyFileError {
     #[error("no random numbers: {0}")]
     Random(String),
 }
+
+/// Encrypts key files. The command line implements it, so that a program which embeds a node compiles no cipher.
+pub trait KeyCipher: Send + Sync {
+    /// The age file that holds these bytes.
+    ///
+    /// # Errors
+    /// When encryption fails.
+    fn encrypt(&self, plain: &[u8]) -> io::Result<Vec<u8>>;
+
+    /// The bytes that an age file holds; `path` names it in errors.
+    ///
+    /// # Errors
+    /// When the passphrase is wrong, or the file is damaged or weakly encrypted.
+    fn decrypt(&self, sealed: &[u8], path: &Path) -> Result<Zeroizing<Vec<u8>>, KeyFileError>;
+}
+
+/// A user's passphrase, with the cipher that uses it.
+pub type Passphrase = Arc<dyn KeyCipher>;
 
 /// The long-lived key of a person (P3). `Debug` shows a short hash only.
 #[derive(Clone)]

@@ -28,6 +28,7 @@ mod fleet_home;
 mod homes;
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 mod huge_pages;
+mod key_cipher;
 mod map;
 mod office_client;
 pub mod output;

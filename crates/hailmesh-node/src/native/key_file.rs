@@ -1,8 +1,8 @@
 //! The file of the identity key (P17).
 //!
 //! By default the file is plain text that only its owner may read, as in Syncthing and
-//! kubo, so that the first start needs no input. With a passphrase it is an age file
-//! (scrypt). A damaged or weakly encrypted file is refused.
+//! kubo, so that the first start needs no input. With a passphrase it is an age file,
+//! which the caller's [`Passphrase`] encrypts and decrypts. A damaged file is refused.
 
 use std::fs;
 use std::io;
@@ -11,21 +11,16 @@ use std::path::Path;
 use data_encoding::HEXLOWER_PERMISSIVE;
 use ed25519_dalek::SigningKey;
 use hailmesh_types::plain_text;
-use secrecy::{ExposeSecret, SecretString};
 use zeroize::{Zeroize, Zeroizing};
 
 use super::home::{Existing, Home, check_private, read_within, write_private};
 use crate::home_types::ABSENT_MARK;
-use crate::keys::{IdentityKey, KEY_FILE_LIMIT, KeyFileError, WORK_LOG2_MAX, WORK_LOG2_MIN};
+use crate::keys::{IdentityKey, KEY_FILE_LIMIT, KeyFileError, Passphrase};
 
 /// First line of a plain key file.
 const MAGIC: &str = "hailmesh-key-v1";
 /// First bytes of every age file.
 const AGE_MAGIC: &[u8] = b"age-encryption.org/v1";
-/// Work factor of scrypt for writing, as a power of two: about a second.
-const WORK_LOG2: u8 = 18;
-/// Editors of Windows put it before the text of a passphrase file.
-const BYTE_ORDER_MARK: char = '\u{feff}';
 const TOO_LARGE_TEXT: &str = "it is larger than the limit of 16 KiB";
 
 impl KeyFileError {
@@ -39,7 +34,7 @@ impl IdentityKey {
     ///
     /// # Errors
     /// Any [`KeyFileError`] but [`KeyFileError::Missing`].
-    pub fn load_or_create(home: &Home, passphrase: Option<SecretString>) -> Result<Self, KeyFileError> {
+    pub fn load_or_create(home: &Home, passphrase: Option<Passphrase>) -> Result<Self, KeyFileError> {
         match Self::load(home, passphrase.clone()) {
             Err(KeyFileError::Missing { .. }) => Self::create(home, passphrase),
             other => other,
@@ -50,7 +45,7 @@ impl IdentityKey {
     ///
     /// # Errors
     /// Any [`KeyFileError`].
-    pub fn load(home: &Home, passphrase: Option<SecretString>) -> Result<Self, KeyFileError> {
+    pub fn load(home: &Home, passphrase: Option<Passphrase>) -> Result<Self, KeyFileError> {
         let path = home.key();
         check_private(&path)?;
         let bytes = read(&path)?;
@@ -61,7 +56,7 @@ impl IdentityKey {
     ///
     /// # Errors
     /// Any [`KeyFileError`].
-    pub fn read_file(path: &Path, passphrase: Option<SecretString>) -> Result<Self, KeyFileError> {
+    pub fn read_file(path: &Path, passphrase: Option<Passphrase>) -> Result<Self, KeyFileError> {
         Self::open(&read(path)?, passphrase, path)
     }
 
@@ -69,7 +64,7 @@ impl IdentityKey {
     ///
     /// # Errors
     /// [`KeyFileError::Exists`] when it has one.
-    pub fn create(home: &Home, passphrase: Option<SecretString>) -> Result<Self, KeyFileError> {
+    pub fn create(home: &Home, passphrase: Option<Passphrase>) -> Result<Self, KeyFileError> {
         let key = Self::ephemeral()?;
         key.save(home, passphrase)?;
         // The mark says that the key has signed nothing yet. An imported key has no mark,
@@ -88,7 +83,7 @@ impl IdentityKey {
     pub fn import(
         home: &Home,
         exported: &[u8],
-        passphrase: Option<SecretString>,
+        passphrase: Option<Passphrase>,
     ) -> Result<Self, KeyFileError> {
         if home.key().exists() {
             return Err(KeyFileError::Exists { path: home.key() });
@@ -109,16 +104,13 @@ impl IdentityKey {
     ///
     /// # Errors
     /// [`KeyFileError::Io`] when encryption fails.
-    pub fn export(&self, passphrase: Option<SecretString>) -> Result<Zeroizing<Vec<u8>>, KeyFileError> {
+    pub fn export(&self, passphrase: Option<Passphrase>) -> Result<Zeroizing<Vec<u8>>, KeyFileError> {
         let plain = self.to_text();
         let Some(passphrase) = passphrase else {
             return Ok(Zeroizing::new(plain.as_bytes().to_vec()));
         };
-        let mut recipient = age::scrypt::Recipient::new(unmarked(&passphrase).unwrap_or(passphrase));
-        recipient.set_work_factor(WORK_LOG2);
-        let sealed = age::encrypt(&recipient, plain.as_bytes())
-            .map_err(|error| KeyFileError::io("encrypt", Path::new("(export)"))(io::Error::other(error)))?;
-        Ok(Zeroizing::new(sealed))
+        let sealed = passphrase.encrypt(plain.as_bytes());
+        sealed.map(Zeroizing::new).map_err(KeyFileError::io("encrypt", Path::new("(export)")))
     }
 
     /// Whether the key file of a home is encrypted; false when there is none.
@@ -133,7 +125,7 @@ impl IdentityKey {
         }
     }
 
-    fn save(&self, home: &Home, passphrase: Option<SecretString>) -> Result<(), KeyFileError> {
+    fn save(&self, home: &Home, passphrase: Option<Passphrase>) -> Result<(), KeyFileError> {
         let path = home.key();
         if path.exists() {
             return Err(KeyFileError::Exists { path });
@@ -154,17 +146,11 @@ impl IdentityKey {
         text
     }
 
-    fn open(bytes: &[u8], passphrase: Option<SecretString>, path: &Path) -> Result<Self, KeyFileError> {
+    fn open(bytes: &[u8], passphrase: Option<Passphrase>, path: &Path) -> Result<Self, KeyFileError> {
         if bytes.starts_with(AGE_MAGIC) {
-            let passphrase = passphrase.filter(|passphrase| !passphrase.expose_secret().is_empty());
             let passphrase =
                 passphrase.ok_or_else(|| KeyFileError::PassphraseNeeded { path: path.to_owned() })?;
-            // A file may have been encrypted with the mark as a part of its passphrase.
-            let plain = match unmarked(&passphrase).map(|typed| decrypt(bytes, typed, path)) {
-                None | Some(Err(KeyFileError::WrongPassphrase { .. })) => decrypt(bytes, passphrase, path)?,
-                Some(plain) => plain?,
-            };
-            return Self::parse(&plain, path);
+            return Self::parse(&passphrase.decrypt(bytes, path)?, path);
         }
         Self::parse(bytes, path)
     }
@@ -205,39 +191,6 @@ fn read(path: &Path) -> Result<Zeroizing<Vec<u8>>, KeyFileError> {
         _ => KeyFileError::io("read", path)(source),
     };
     read_within(path, KEY_FILE_LIMIT).map(Zeroizing::new).map_err(explain)
-}
-
-/// A passphrase without the byte order mark before it, which no user can type; none if it has no mark.
-fn unmarked(passphrase: &SecretString) -> Option<SecretString> {
-    let typed = passphrase.expose_secret().strip_prefix(BYTE_ORDER_MARK)?;
-    (!typed.is_empty()).then(|| typed.into())
-}
-
-fn decrypt(bytes: &[u8], passphrase: SecretString, path: &Path) -> Result<Zeroizing<Vec<u8>>, KeyFileError> {
-    let corrupt = |what| KeyFileError::Corrupt { path: path.to_owned(), what };
-    let log2 = work_of(bytes).ok_or_else(|| corrupt("it is not encrypted with a passphrase"))?;
-    if !(WORK_LOG2_MIN..=WORK_LOG2_MAX).contains(&log2) {
-        return Err(KeyFileError::Work { path: path.to_owned(), log2 });
-    }
-    let mut identity = age::scrypt::Identity::new(passphrase);
-    identity.set_max_work_factor(WORK_LOG2_MAX);
-    match age::decrypt(&identity, bytes) {
-        Ok(plain) => Ok(Zeroizing::new(plain)),
-        Err(age::DecryptError::DecryptionFailed | age::DecryptError::KeyDecryptionFailed) => {
-            Err(KeyFileError::WrongPassphrase { path: path.to_owned() })
-        }
-        Err(age::DecryptError::NoMatchingKeys) => {
-            Err(KeyFileError::WrongPassphrase { path: path.to_owned() })
-        }
-        Err(_) => Err(corrupt("its encrypted part is damaged")),
-    }
-}
-
-/// The work factor in the header of an age file: `-> scrypt SALT LOG2`.
-fn work_of(bytes: &[u8]) -> Option<u8> {
-    let head = bytes.get(..bytes.len().min(512))?;
-    let line = head.split(|byte| *byte == b'\n').find(|line| line.starts_with(b"-> scrypt "))?;
-    std::str::from_utf8(line).ok()?.split(' ').nth(3)?.trim().parse().ok()
 }
 
 fn unhex(text: &str) -> Option<Zeroizing<[u8; 32]>> {

@@ -6,7 +6,6 @@ use std::path::Path;
 
 use hailmesh_node::home::{Existing, Home, HomeError, write_private};
 use hailmesh_node::keys::{IdentityKey, KeyFileError};
-use secrecy::SecretString;
 
 fn mode(path: &Path) -> u32 {
     fs::metadata(path).unwrap().permissions().mode() & 0o7777
@@ -99,40 +98,6 @@ fn a_home_is_free_at_once_although_another_thread_starts_programs() {
 }
 
 #[test]
-fn a_passphrase_protects_the_key() {
-    let (_dir, home) = new_home();
-    let pass = |text: &str| Some(SecretString::from(text.to_owned()));
-    let key = IdentityKey::load_or_create(&home, pass("correct horse")).unwrap();
-    assert!(IdentityKey::is_encrypted(&home).unwrap());
-    let bytes = fs::read(home.key()).unwrap();
-    assert!(bytes.starts_with(b"age-encryption.org/v1"));
-    assert_eq!(IdentityKey::load(&home, pass("correct horse")).unwrap().public(), key.public());
-    let wrong = IdentityKey::load(&home, pass("battery")).unwrap_err();
-    assert!(matches!(wrong, KeyFileError::WrongPassphrase { .. }), "{wrong}");
-    for none in [None, pass("")] {
-        let missing = IdentityKey::load(&home, none).unwrap_err();
-        assert!(matches!(missing, KeyFileError::PassphraseNeeded { .. }), "{missing}");
-    }
-    let mut damaged = bytes;
-    *damaged.last_mut().unwrap() ^= 1;
-    fs::write(home.key(), &damaged).unwrap();
-    let refused = IdentityKey::load(&home, pass("correct horse")).unwrap_err();
-    assert!(matches!(refused, KeyFileError::Corrupt { .. }), "{refused}");
-}
-
-#[test]
-fn cheap_encryption_is_refused() {
-    let (_dir, home) = new_home();
-    let mut recipient = age::scrypt::Recipient::new(SecretString::from("x".to_owned()));
-    recipient.set_work_factor(10);
-    let plain = IdentityKey::ephemeral().unwrap().export(None).unwrap();
-    let weak = age::encrypt(&recipient, &plain).unwrap();
-    write_private(&home.key(), &weak, Existing::Replace).unwrap();
-    let refused = IdentityKey::load(&home, Some(SecretString::from("x".to_owned()))).unwrap_err();
-    assert!(matches!(refused, KeyFileError::Work { log2: 10, .. }), "{refused}");
-}
-
-#[test]
 fn damaged_files_are_refused_and_left_alone() {
     let (_dir, home) = new_home();
     IdentityKey::load_or_create(&home, None).unwrap();
@@ -166,23 +131,4 @@ fn a_private_file_may_have_a_bare_name() {
     let name = Path::new("written-by-a-test-and-removed");
     write_private(name, b"secret", Existing::Replace).unwrap();
     fs::remove_file(name).unwrap();
-}
-
-#[test]
-fn export_and_import_carry_a_key_over() {
-    let (_dir, first) = new_home();
-    let (_other, second) = new_home();
-    let pass = || Some(SecretString::from("secret".to_owned()));
-    let key = IdentityKey::load_or_create(&first, None).unwrap();
-    let file = key.export(pass()).unwrap();
-    // The mark of an earlier key, whose history is unknown.
-    fs::write(second.start_mark(), [0; 32]).unwrap();
-    let imported = IdentityKey::import(&second, &file, pass()).unwrap();
-    assert_eq!(imported.public(), key.public());
-    assert!(first.start_mark().exists() && !second.start_mark().exists(), "an imported key is not new");
-    assert!(IdentityKey::is_encrypted(&second).unwrap());
-    let again = IdentityKey::import(&second, &file, pass()).unwrap_err();
-    assert!(matches!(again, KeyFileError::Exists { .. }), "{again}");
-    assert!(matches!(IdentityKey::create(&first, None), Err(KeyFileError::Exists { .. })));
-    assert!(!format!("{key:?}").contains(&key.public().to_string()), "Debug shows a short hash only");
 }

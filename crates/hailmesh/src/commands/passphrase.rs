@@ -6,12 +6,12 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use hailmesh_node::home::{Home, read_within};
-use hailmesh_node::keys::{IdentityKey, KeyFileError};
+use hailmesh_node::keys::{IdentityKey, KeyFileError, Passphrase};
 use hailmesh_types::{FileLimit, plain_text};
-use secrecy::SecretString;
 
 use crate::cli::Global;
 use crate::exit::{Exit, Failure};
+use crate::key_cipher::passphrase_of;
 use crate::output;
 
 /// Name of the service manager's credential with the passphrase.
@@ -20,7 +20,7 @@ const CREDENTIAL_NAME: &str = "hailmesh-passphrase";
 const FILE_LIMIT: FileLimit = FileLimit::kib(64);
 
 /// The passphrase that was given, if any.
-pub(super) fn given(global: &Global) -> Result<Option<SecretString>, Failure> {
+pub(super) fn given(global: &Global) -> Result<Option<Passphrase>, Failure> {
     let credential = || {
         let path = PathBuf::from(std::env::var_os("CREDENTIALS_DIRECTORY")?).join(CREDENTIAL_NAME);
         path.exists().then_some(path)
@@ -36,10 +36,10 @@ pub(super) fn given(global: &Global) -> Result<Option<SecretString>, Failure> {
             format!("passphrase file {}: its first line is empty", path.display()),
         ));
     }
-    Ok(Some(SecretString::from(line.to_owned())))
+    Ok(Some(passphrase_of(line)))
 }
 
-/// The text of a file. The mark of UTF-8 stays for [`IdentityKey`], which opens files that were encrypted with or
+/// The text of a file. The mark of UTF-8 stays for the cipher, which opens files that were encrypted with or
 /// without it.
 fn decoded(bytes: Vec<u8>) -> io::Result<String> {
     String::from_utf8(bytes).or_else(|error| Ok(plain_text(error.as_bytes())?.into_owned()))
@@ -47,7 +47,7 @@ fn decoded(bytes: Vec<u8>) -> io::Result<String> {
 
 /// The passphrase that a home needs: the given one, or the user's answer if the key file is
 /// encrypted and there is a terminal.
-pub(super) fn needed(global: &Global, home: &Home) -> Result<Option<SecretString>, Failure> {
+pub(super) fn needed(global: &Global, home: &Home) -> Result<Option<Passphrase>, Failure> {
     if let Some(passphrase) = given(global)? {
         return Ok(Some(passphrase));
     }
@@ -71,7 +71,7 @@ pub(super) fn key_in(global: &Global, file: &Path) -> Result<IdentityKey, Failur
 }
 
 /// Asks without echo.
-fn ask(question: &str) -> Result<SecretString, Failure> {
+fn ask(question: &str) -> Result<Passphrase, Failure> {
     let echo = |on: bool| {
         let argument = if on { "echo" } else { "-echo" };
         let done = Command::new("stty").arg(argument).stdin(Stdio::inherit()).stderr(Stdio::null()).status();
@@ -89,5 +89,5 @@ fn ask(question: &str) -> Result<SecretString, Failure> {
     echo(true);
     output::say("");
     read.map_err(|error| Failure::failed(format!("terminal: {error}")))?;
-    Ok(SecretString::from(line.trim_end_matches(['\r', '\n']).to_owned()))
+    Ok(passphrase_of(line.trim_end_matches(['\r', '\n'])))
 }

@@ -48,8 +48,11 @@ SCALED = {
 }
 # By crate, how the names of the slow tests begin that run after every change to its source.
 SAFETY_TESTS = ("sim crashes::", "sim faults::", "fuzz ", "net attack::")
+DEMO_TESTS = ("cli screens::a_visitor_of_the_demo", "cli demo::")
 GUARDS = {
-    "hailmesh": ("cli screens::a_visitor_of_the_demo", "cli demo::"),
+    "hailmesh": DEMO_TESTS,
+    "hailmesh-demo": DEMO_TESTS,
+    "hailmesh-terminal": DEMO_TESTS,
     "hailmesh-market": SAFETY_TESTS,
     "hailmesh-wire": SAFETY_TESTS,
     "hailmesh-net": ("net attack::", "net many_relays::", "cli routers::", "cli live::"),

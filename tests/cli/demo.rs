@@ -71,7 +71,7 @@ fn client() -> Client {
 /// The ways of the town's extract, each with its tags.
 fn ways() -> Vec<(Vec<GeoPoint>, BTreeMap<String, String>)> {
     let (mut points, mut ways) = (BTreeMap::new(), Vec::new());
-    let read = hailmesh_osm::read(&built_in_town::extract()[..], &mut |element| match element {
+    let read = hailmesh_osm::read(&hailmesh_town::extract()[..], &mut |element| match element {
         Element::Place { id, lat, lon, .. } => {
             points.insert(id, GeoPoint::from_e7(lat as i32, lon as i32).unwrap());
         }
@@ -94,7 +94,7 @@ fn the_town_has_a_river_bridges_a_ring_road_and_one_way_streets() {
     assert!((3..=6).contains(&having("bridge", "yes")), "{} bridges", having("bridge", "yes"));
     assert!(having("natural", "water") > 0 && having("name", "Ring Road") > 0);
     assert!(having("oneway", "yes") > 10 && having("leisure", "park") > 5);
-    assert_eq!(built_in_town::extract(), built_in_town::extract());
+    assert_eq!(hailmesh_town::extract(), hailmesh_town::extract());
 
     // The simulator keeps only the junctions that lead to all others and back.
     let roads = built_in_town::roads();
@@ -117,7 +117,7 @@ fn the_command_line_and_a_test_get_the_same_town() {
     let scenario = City::town().scenario().unwrap();
     assert_eq!(report["requests"], scenario.requests.len(), "{run}");
     assert!(run["served"].as_u64() > Some(scenario.requests.len() as u64 * 9 / 10), "{run}");
-    assert!(scenario.vehicles.iter().all(|car| car.point.distance_m(built_in_town::centre()) < 2_000.0));
+    assert!(scenario.vehicles.iter().all(|car| car.point.distance_m(hailmesh_town::centre()) < 2_000.0));
 
     // Releases read a scenario in a folder of this name.
     std::fs::create_dir(place.path("town")).unwrap();
@@ -213,8 +213,8 @@ async fn a_visitors_node_needs_its_token_and_finds_the_towns_places() {
         client().post(format!("{node}/v1/sessions")).json(&json!({ "code": code, "device": "test" }));
     let session: Value = sign_in.send().await.unwrap().json().await.unwrap();
     let mut names =
-        BTreeSet::from([built_in_town::STATION_NAME.to_owned(), built_in_town::AIRPORT_NAME.to_owned()]);
-    let read = hailmesh_osm::read(&built_in_town::extract()[..], &mut |element| {
+        BTreeSet::from([hailmesh_town::STATION_NAME.to_owned(), hailmesh_town::AIRPORT_NAME.to_owned()]);
+    let read = hailmesh_osm::read(&hailmesh_town::extract()[..], &mut |element| {
         if let Element::Place { tags, .. } = element {
             names.extend(tag(tags, "name").map(str::to_owned));
         }

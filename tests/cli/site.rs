@@ -3,8 +3,8 @@
 use std::net::Ipv4Addr;
 
 use futures::StreamExt as _;
+use hailmesh_listener::server::CONNECTIONS_MAX;
 use hailmesh_net::{Multiaddr, PeerId, WEB_MESSAGE_BYTES_MAX};
-use hailmesh_site::CONNECTIONS_MAX;
 use hailmesh_tests::process::Signal;
 use libp2p::swarm::SwarmEvent;
 use libp2p::{SwarmBuilder, identify, noise, tcp, yamux};

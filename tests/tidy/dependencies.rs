@@ -25,6 +25,7 @@ const DIRECTION: &[(&str, &[&str])] = &[
             "hailmesh-node",
             "hailmesh-region",
             "hailmesh-site",
+            "hailmesh-terminal",
             "hailmesh-wire",
             "hailmesh-types",
         ],
@@ -94,15 +95,43 @@ const DIRECTION: &[(&str, &[&str])] = &[
         &[
             "hailmesh-api",
             "hailmesh-coop",
+            "hailmesh-listener",
             "hailmesh-net",
             "hailmesh-node",
             "hailmesh-region",
             "hailmesh-types",
         ],
     ),
+    ("hailmesh-listener", &["hailmesh-api", "hailmesh-net"]),
+    ("hailmesh-terminal", &["hailmesh-api", "hailmesh-node", "hailmesh-rt", "hailmesh-types"]),
+    ("hailmesh-town", &["hailmesh-osm", "hailmesh-types"]),
+    (
+        "hailmesh-demo",
+        &[
+            "hailmesh-account",
+            "hailmesh-api",
+            "hailmesh-listener",
+            "hailmesh-market",
+            "hailmesh-net",
+            "hailmesh-node",
+            "hailmesh-region",
+            "hailmesh-roads",
+            "hailmesh-terminal",
+            "hailmesh-town",
+            "hailmesh-types",
+            "hailmesh-wire",
+        ],
+    ),
     (
         "hailmesh-sim",
-        &["hailmesh-market", "hailmesh-osm", "hailmesh-roads", "hailmesh-wire", "hailmesh-types"],
+        &[
+            "hailmesh-market",
+            "hailmesh-osm",
+            "hailmesh-roads",
+            "hailmesh-town",
+            "hailmesh-wire",
+            "hailmesh-types",
+        ],
     ),
     (
         "hailmesh-sim-tools",
@@ -146,12 +175,13 @@ const DIRECTION: &[(&str, &[&str])] = &[
             "hailmesh-account",
             "hailmesh-api",
             "hailmesh-coop",
+            "hailmesh-demo",
+            "hailmesh-listener",
             "hailmesh-office",
             "hailmesh-market",
             "hailmesh-net",
             "hailmesh-node",
             "hailmesh-pay",
-            "hailmesh-osm",
             "hailmesh-region",
             "hailmesh-roads",
             "hailmesh-rt",
@@ -160,6 +190,8 @@ const DIRECTION: &[(&str, &[&str])] = &[
             "hailmesh-sim-tools",
             "hailmesh-site",
             "hailmesh-store",
+            "hailmesh-terminal",
+            "hailmesh-town",
             "hailmesh-types",
             "hailmesh-wire",
         ],
@@ -167,7 +199,7 @@ const DIRECTION: &[(&str, &[&str])] = &[
 ];
 
 /// The crates without a clock, a network and a database.
-const PURE: [&str; 9] = [
+const PURE: [&str; 10] = [
     "hailmesh-coop",
     "hailmesh-types",
     "hailmesh-wire",
@@ -177,6 +209,7 @@ const PURE: [&str; 9] = [
     "hailmesh-roads",
     "hailmesh-sim",
     "hailmesh-sim-tools",
+    "hailmesh-town",
 ];
 
 /// Packages that a pure crate must not use through any path of normal or build

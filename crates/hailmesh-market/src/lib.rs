@@ -73,6 +73,7 @@
 
 mod action;
 pub mod admission;
+pub mod audit;
 pub mod book;
 pub mod codes;
 pub mod command;

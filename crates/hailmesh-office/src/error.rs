@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use hailmesh_coop::FieldError;
 use hailmesh_coop::booking::BookingRefusal;
+use hailmesh_terminal::exit::{Exit, Failure};
 use hailmesh_types::Message;
 
 /// Why the office cannot do something. Nothing has changed then. A page translates a [`Message`] by its code.
@@ -57,6 +58,16 @@ pub enum OfficeError {
     /// A file, the store or the system has failed.
     #[error("{0}")]
     Machine(String),
+}
+
+impl From<OfficeError> for Failure {
+    fn from(error: OfficeError) -> Self {
+        match error {
+            OfficeError::Invalid(_) => Self::usage(error),
+            OfficeError::Draft { .. } => Self::new(Exit::BadConfig, error),
+            _ => Self::failed(error),
+        }
+    }
 }
 
 impl OfficeError {

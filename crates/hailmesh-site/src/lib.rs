@@ -10,18 +10,13 @@ mod bundle;
 mod certificate;
 mod health;
 mod https;
-mod limiter;
 mod link;
 mod live;
 mod local;
-mod local_names;
-mod loopback;
 mod map;
 mod push;
 mod redirect;
 mod routes;
-mod server;
-mod socket;
 mod table;
 mod tls;
 mod town;
@@ -32,6 +27,7 @@ use std::sync::Arc;
 use axum::Router;
 use futures::future::OptionFuture;
 use hailmesh_coop::{Profile, Sealed};
+use hailmesh_listener::{local_names, server};
 use hailmesh_net::Multiaddr;
 use hailmesh_node::NodeHandle;
 use hailmesh_node::config::Settings;
@@ -43,12 +39,8 @@ pub use bundle::Bundle;
 pub use certificate::{CertificateState, Validity};
 pub use link::Link;
 pub use local::LocalSite;
-pub use local_names::require_local_host;
-pub use loopback::LoopbackSocket;
 pub use map::MapCertifier;
 pub use push::{PushOutcome, PushServices};
-pub use server::{CONNECTIONS_MAX, HANDSHAKE_TIMEOUT};
-pub use socket::BRIDGES_MAX;
 pub use tls::{Acme, CertificateSource};
 
 /// Why a site cannot be served.
@@ -203,8 +195,9 @@ impl Site {
         } else {
             local_names::require_local_origin(router)
         };
+        let acceptor = || self.tls.acceptor.as_ref().map(tls::Acceptor::current);
         tokio::join!(
-            server::serve(self.listener, self.tls.acceptor, router),
+            server::serve(self.listener, &acceptor, router),
             redirect::answer(self.redirect, &self.link),
             OptionFuture::from(self.tls.renewal.map(acme::Renewal::run)),
             pushing,

@@ -62,11 +62,6 @@ impl fmt::Display for Link {
 }
 
 impl Link {
-    /// A free port of 127.0.0.1, without TLS.
-    pub(crate) fn on_loopback() -> Self {
-        Self { is_tls: false, host: Ipv4Addr::LOCALHOST.to_string(), port: 0 }
-    }
-
     pub(crate) fn ip(&self) -> Option<IpAddr> {
         self.host.trim_matches(['[', ']']).parse().ok()
     }

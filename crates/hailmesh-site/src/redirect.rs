@@ -5,9 +5,10 @@ use axum::http::{HeaderValue, Uri, header};
 use axum::middleware::map_response;
 use axum::response::{Redirect, Response};
 use hailmesh_api::listen_everywhere;
+use hailmesh_listener::server;
 use tokio::net::TcpListener;
 
-use crate::{Link, server};
+use crate::Link;
 
 const HTTP_PORT: u16 = 80;
 /// A year, and not for subdomains, which may serve something else.
@@ -28,7 +29,7 @@ pub(crate) async fn answer(listener: Option<TcpListener>, link: &Link) {
         let path = url.path_and_query().map(|path| path.as_str()).filter(|path| path.starts_with('/'));
         std::future::ready(Redirect::permanent(&format!("{site}{}", path.unwrap_or("/"))))
     };
-    server::serve(listener, None, Router::new().fallback(redirect)).await;
+    server::serve(listener, &|| None, Router::new().fallback(redirect)).await;
 }
 
 /// Tells browsers never to ask for this name without TLS (HSTS).

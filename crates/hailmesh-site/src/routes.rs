@@ -12,13 +12,14 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 use axum::routing::get;
 use axum::{Extension, Json, Router};
 use hailmesh_api::{app_file, media_type};
+use hailmesh_listener::limiter::ConnectionLimiter;
+use hailmesh_listener::server::Visitor;
+use hailmesh_listener::socket;
+use hailmesh_listener::socket::BRIDGES_MAX;
 use hailmesh_net::{BRIDGE_PATH, BridgeTarget};
 use hailmesh_node::NodeHandle;
 use serde_json::Value;
 
-use crate::limiter::ConnectionLimiter;
-use crate::server::Visitor;
-use crate::socket::{self, BRIDGES_MAX};
 use crate::town::Town;
 use crate::{Bundle, Link};
 

@@ -8,10 +8,9 @@ use std::time::Duration;
 use axum::http::StatusCode;
 use base64::Engine as _;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
+use hailmesh_listener::limiter::{ConnectionLimiter, Permit};
 use hailmesh_node::wire::site::Token;
 use tokio::time::Instant;
-
-use crate::limiter::{ConnectionLimiter, Permit};
 
 /// The status of a refused request, and why.
 pub(crate) type Refusal = (StatusCode, &'static str);

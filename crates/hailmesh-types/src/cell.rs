@@ -8,6 +8,8 @@ use crate::{GeoError, GeoPoint};
 
 /// Radius of the sphere that distances are measured on, metres (as in the `geo` crate).
 const EARTH_RADIUS_M: f64 = 6_371_008.8;
+/// Metres of a degree of latitude on the sphere that [`GeoPoint::distance_m`] uses.
+pub const METRES_PER_DEGREE: f64 = EARTH_RADIUS_M * std::f64::consts::PI / 180.0;
 /// Least and greatest resolution that any statement may carry.
 const RESOLUTION_MIN: u8 = 5;
 const RESOLUTION_MAX: u8 = 10;

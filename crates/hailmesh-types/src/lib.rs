@@ -33,7 +33,7 @@ mod vehicle;
 #[doc(hidden)]
 pub mod zones;
 
-pub use cell::{Bounds, Cell, CellError, CellRect, Resolution};
+pub use cell::{Bounds, Cell, CellError, CellRect, METRES_PER_DEGREE, Resolution};
 pub use csv::csv_field;
 pub use file_limit::FileLimit;
 pub use geo::{GeoError, GeoPoint, wrapped_longitude};

@@ -15,7 +15,6 @@ mod node_options;
 pub(crate) mod notes;
 pub(crate) mod offer;
 pub(crate) mod order;
-mod paths;
 pub mod place;
 pub(crate) mod quote;
 mod ride;
@@ -38,13 +37,13 @@ use std::path::PathBuf;
 
 use clap::builder::FalseyValueParser;
 use clap::{ArgAction, Args, Subcommand, ValueEnum};
+pub(crate) use hailmesh_terminal::flags::Global;
 use hailmesh_types::{Class, Place};
 
 pub use self::command::CommandLine;
 use self::place::position;
 pub(crate) use self::ride::RideCommand;
 pub(crate) use self::ride::{ListArgs, RideIdArg};
-use crate::telemetry::LogFormat;
 
 /// The groups of commands in `--help`. Tests compare the commands and their lists of subcommands with the parser.
 pub(crate) const COMMAND_GROUPS_HELP: &str = "\
@@ -111,62 +110,6 @@ the file config.toml in the node's data directory (--home), and the file over th
 Exit codes: 0 ok, 1 failed, 2 usage, 3 node not reachable, 4 no match, declined or expired, \
 5 not authorised, 6 already running, 7 bad configuration or scenario, 8 verification failed, \
 10 simulation assertion failed, 130 interrupted.";
-
-/// Flags of all commands.
-#[derive(Debug, Clone, Default, Args)]
-#[command(next_help_heading = "Global options")]
-pub(crate) struct Global {
-    /// The node's data directory, also called its home [default: a folder for each role below the user's data
-    /// folder].
-    #[arg(long, value_name = "DIR", env = "HAILMESH_HOME", global = true)]
-    pub home: Option<PathBuf>,
-    /// Configuration file instead of config.toml in the data directory.
-    #[arg(long, value_name = "FILE", env = "HAILMESH_CONFIG", global = true)]
-    pub config: Option<PathBuf>,
-    /// Address to listen on; repeatable [env: HAILMESH_NETWORK__LISTEN].
-    #[arg(long, value_name = "MULTIADDR", global = true)]
-    pub listen: Vec<String>,
-    /// Public address at which others reach this node, where a router or a cloud passes it on;
-    /// repeatable [env: HAILMESH_NETWORK__EXTERNAL].
-    #[arg(long, value_name = "MULTIADDR", global = true)]
-    pub external: Vec<String>,
-    /// Address to dial first, or an invitation from `hailmesh invite`; repeatable
-    /// [env: HAILMESH_NETWORK__BOOTSTRAP].
-    #[arg(long, value_name = "MULTIADDR", global = true)]
-    pub bootstrap: Vec<String>,
-    /// Name of the network; nodes connect only within one [env: HAILMESH_NETWORK__NAME]
-    /// [default: main].
-    #[arg(long, value_name = "NAME", global = true)]
-    pub network: Option<String>,
-    /// Do not look for peers on the local network [env: HAILMESH_NETWORK__MDNS=false].
-    #[arg(long, global = true, action = ArgAction::SetTrue)]
-    pub no_mdns: bool,
-    /// Wake up less often, for a phone on battery [env: HAILMESH_NETWORK__SAVER].
-    #[arg(long, global = true, action = ArgAction::SetTrue)]
-    pub saver: bool,
-    /// Journal: sqlite:PATH, postgres://… or memory [env: HAILMESH_STORE__URL].
-    #[arg(long, value_name = "URL", global = true)]
-    pub store: Option<String>,
-    /// Address of the local API; port 0 takes a free port [env: HAILMESH_API__ADDR]
-    /// [default: 127.0.0.1:0].
-    #[arg(long, value_name = "ADDR", global = true)]
-    pub api: Option<String>,
-    /// Print JSON on stdout: one document, or one per line for streams.
-    #[arg(long, env = "HAILMESH_JSON", global = true, action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
-    pub json: bool,
-    /// Print only errors on stderr.
-    #[arg(short, long, env = "HAILMESH_QUIET", global = true, action = ArgAction::SetTrue, conflicts_with = "verbose", value_parser = FalseyValueParser::new())]
-    pub quiet: bool,
-    /// Print more on stderr; -vv prints everything [env: HAILMESH_LOG__LEVEL].
-    #[arg(short, long, global = true, action = ArgAction::Count)]
-    pub verbose: u8,
-    /// Format of log lines [env: HAILMESH_LOG__FORMAT] [default: pretty].
-    #[arg(long, value_name = "FORMAT", global = true, value_enum)]
-    pub log_format: Option<LogFormat>,
-    /// File with the passphrase of the key file; /dev/fd/N works.
-    #[arg(long, value_name = "FILE", env = "HAILMESH_PASSPHRASE_FILE", global = true)]
-    pub passphrase_file: Option<PathBuf>,
-}
 
 /// `hailmesh driver`.
 #[derive(Debug, Clone, Default, Args)]
@@ -282,23 +225,6 @@ pub(crate) struct EventsArgs {
     /// Begin after this event instead of now; 0 for all stored events.
     #[arg(long, value_name = "ID", env = "HAILMESH_AFTER")]
     pub after: Option<u64>,
-}
-
-/// `hailmesh demo`.
-#[derive(Debug, Clone, Args)]
-pub(crate) struct DemoArgs {
-    /// Driver nodes, 1 to 500.
-    #[arg(long, env = "HAILMESH_DEMO_DRIVERS", default_value_t = 30, value_parser = clap::value_parser!(u16).range(1..=500))]
-    pub drivers: u16,
-    /// Rider nodes, 1 to 500.
-    #[arg(long, env = "HAILMESH_DEMO_RIDERS", default_value_t = 10, value_parser = clap::value_parser!(u16).range(1..=500))]
-    pub riders: u16,
-    /// End after this number of completed rides.
-    #[arg(long, env = "HAILMESH_DEMO_RIDES", value_parser = clap::value_parser!(u32).range(1..))]
-    pub rides: Option<u32>,
-    /// Seed of the places of people and their destinations.
-    #[arg(long, env = "HAILMESH_DEMO_SEED", default_value_t = 1)]
-    pub seed: u64,
 }
 
 /// `hailmesh verify`.

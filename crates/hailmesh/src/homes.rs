@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use hailmesh_node::home;
 
 use crate::cli::{Global, RoleArg};
-use crate::exit::{Exit, Failure};
+use crate::exit::Failure;
 
 /// Roles in the order in which their homes are searched.
 const ROLES: [RoleArg; 3] = [RoleArg::Rider, RoleArg::Driver, RoleArg::Relay];
@@ -27,14 +27,7 @@ impl Homes {
     /// # Errors
     /// When neither a flag nor the system names a folder.
     pub(crate) fn new(global: &Global) -> Result<Self, Failure> {
-        if let Some(dir) = &global.home {
-            if dir.as_os_str().is_empty() {
-                return Err(Failure::usage("--home is empty: expected a folder"));
-            }
-            return Ok(Self { named: Some(dir.clone()), base: dir.clone() });
-        }
-        let base = home::default_dir().map_err(|error| Failure::new(Exit::BadConfig, error))?;
-        Ok(Self { named: None, base })
+        Ok(Self { named: global.home.clone(), base: global.shared_folder()? })
     }
 
     /// Whether `--home` or its variable names the home.
@@ -107,6 +100,7 @@ impl Homes {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::exit::Exit;
 
     #[test]
     fn roles_have_their_own_homes_unless_one_is_named() {

@@ -15,37 +15,29 @@
 //!
 //! `--home`, or one folder per role below the data folder of the user (`homes`), so that
 //! a driver and a rider can run side by side on one machine without a flag.
-//!
-//! `demo` is a city of real nodes in one process. It uses node handles only.
 #![forbid(unsafe_code)]
 
 pub mod cli;
 pub mod client;
 mod commands;
-mod demo;
-pub mod exit;
 mod fleet_home;
 mod homes;
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 mod huge_pages;
 mod key_cipher;
-mod map;
 mod office_client;
 pub mod output;
-mod page;
 mod receipt_report;
 mod service;
-#[cfg_attr(unix, path = "signals/unix.rs")]
-#[cfg_attr(windows, path = "signals/windows.rs")]
-pub mod signals;
-mod telemetry;
 mod track;
 mod workbook;
 
 use std::process::ExitCode;
 
+use hailmesh_terminal::telemetry;
+pub use hailmesh_terminal::{exit, signals};
+
 use crate::cli::CommandLine;
-use crate::exit::{Exit, Failure};
 
 /// Runs the program with the arguments of this process.
 pub fn main() -> ExitCode {
@@ -60,34 +52,5 @@ pub fn main() -> ExitCode {
     {
         huge_pages::start_again();
     }
-    hailmesh_rt::fd_limit::raise_limit();
-    hailmesh_rt::fd_limit::forbid_core_dumps();
-    let mut runtime = tokio::runtime::Builder::new_multi_thread();
-    if line.global.saver {
-        // With two threads, each would wake the other and drain the battery.
-        runtime.worker_threads(1);
-    }
-    let runtime = match runtime.enable_all().build() {
-        Ok(runtime) => runtime,
-        Err(error) => return report(&Failure::failed(format!("cannot start: {error}"))).into(),
-    };
-    let result = runtime.block_on(commands::execute(line));
-    // A thread that still blocks, for example in a name lookup, must not delay the exit.
-    runtime.shutdown_timeout(std::time::Duration::from_millis(200));
-    match result {
-        Ok(exit) => exit.into(),
-        Err(failure) => report(&failure).into(),
-    }
-}
-
-/// Prints a failure and returns its exit code.
-fn report(failure: &Failure) -> Exit {
-    let say = |text| output::say(service::with_priority(tracing::Level::ERROR, text));
-    if !failure.message.is_empty() {
-        say(format!("error: {}", failure.message));
-    }
-    if let Some(hint) = &failure.hint {
-        say(format!("hint: {hint}"));
-    }
-    failure.exit
+    hailmesh_terminal::run(line.global.saver, commands::execute(line))
 }

@@ -1,10 +1,7 @@
-//! What the program knows of systemd: whether it runs as a service, and which services this machine has.
+//! What the program knows of systemd: which services this machine has, and how to report to it.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::LazyLock;
-
-use tracing::Level;
 
 /// The links to the system's enabled units.
 const ENABLED_UNITS_FOLDER: &str = "/etc/systemd/system/multi-user.target.wants";
@@ -121,34 +118,6 @@ pub(crate) fn notify_ready() {
     if let Err(error) = sd_notify::notify(&[sd_notify::NotifyState::Ready]) {
         tracing::warn!(%error, "systemd cannot be told that the node is ready");
     }
-}
-
-/// Gives each line the priority of a level, if stderr is the journal of systemd. The journal removes that prefix.
-pub(crate) fn with_priority(level: Level, text: String) -> String {
-    static IS_JOURNAL: LazyLock<bool> = LazyLock::new(is_stderr_the_journal);
-    if !*IS_JOURNAL {
-        return text;
-    }
-    let priority = match level {
-        Level::ERROR => 3,
-        Level::WARN => 4,
-        Level::INFO => 6,
-        _ => 7,
-    };
-    text.split_inclusive('\n').map(|line| format!("<{priority}>{line}")).collect()
-}
-
-/// A desktop's terminals inherit the variable, so its presence is not enough.
-#[cfg(target_os = "linux")]
-fn is_stderr_the_journal() -> bool {
-    use std::os::unix::fs::MetadataExt as _;
-    let Ok(stream) = std::env::var("JOURNAL_STREAM") else { return false };
-    std::fs::metadata("/proc/self/fd/2").is_ok_and(|file| stream == format!("{}:{}", file.dev(), file.ino()))
-}
-
-#[cfg(not(target_os = "linux"))]
-fn is_stderr_the_journal() -> bool {
-    false
 }
 
 #[cfg(test)]

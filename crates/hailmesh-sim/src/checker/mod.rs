@@ -43,10 +43,10 @@ pub use attacks::{AttackTally, Attacks, EXPOSED_WITHIN_MS};
 pub use bookings::Bookings;
 pub(crate) use dealings::{Fate, Message, Step};
 pub use endings::{Parties, Settled, settled};
+pub use hailmesh_market::audit::Receipts;
 pub use journal::{Journal, Slot, by_accept, sides};
 pub use losses::Losses;
 pub use points::{Clause, Point, clause_of, clauses_of, clears, queued};
-pub use receipts::Receipts;
 pub(crate) use service::{
     Awaited, Car, Finishing, GRACE_MS, LOOK_INTERVAL_MS, Order, RestOfDrive, Service, Town,
 };

@@ -4,13 +4,12 @@ use std::fmt;
 use std::ops::Range;
 
 use hailmesh_market::Input;
-use hailmesh_types::{GeoPoint, PeerKey, Period, Tariff};
+use hailmesh_types::{GeoPoint, METRES_PER_DEGREE, PeerKey, Period, Tariff};
 
 use super::crowd::Crowd;
 use super::host::{Host, RELAY_HOST};
 use super::shared::Shared;
 use crate::draws::Draws;
-use crate::roads::METRES_PER_DEGREE;
 use crate::start_time::WARM_UP_MS;
 
 /// The share of the riders who allow a taximeter, in a town that has some.

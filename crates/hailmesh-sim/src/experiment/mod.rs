@@ -114,7 +114,7 @@ impl City {
     /// The made-up town of the demo, with 30 cars and 120 riders in an hour. It is 3 km wide, around 45, -30.
     pub fn town() -> Self {
         let name = Some(built_in_town::SCENARIO_NAME);
-        let map = DemandMap { roads: built_in_town::roads(), centre: built_in_town::centre(), name };
+        let map = DemandMap { roads: built_in_town::roads(), centre: hailmesh_town::centre(), name };
         Self { map: Some(map), ..Self::of(built_in_town::demand()) }
     }
 

@@ -1,8 +1,7 @@
 //! A city of right angles in closed form.
 
-use hailmesh_types::GeoPoint;
+use hailmesh_types::{GeoPoint, METRES_PER_DEGREE};
 
-use super::snap::METRES_PER_DEGREE;
 use super::{Drive, Junction, MAX_LINK_KM, MAX_SPEED_KMH, MIN_SPEED_KMH, RoadsError};
 
 const MAX_JUNCTIONS: u64 = 1 << 24;

@@ -33,16 +33,14 @@ mod times;
 use std::panic::UnwindSafe;
 use std::sync::{Arc, LazyLock, Mutex};
 
-use hailmesh_types::GeoPoint;
-
 use cost::Cost;
+use hailmesh_types::{GeoPoint, METRES_PER_DEGREE};
 pub use knowledge::{Knowledge, KnowledgeError};
 pub(crate) use knowledge::{largest_component, largest_part};
 pub use lattice::Lattice;
 pub(crate) use network::MAX_JUNCTIONS;
 use network::Network;
 pub use network::{Link, MAX_LINK_KM, MAX_SPEED_KMH, MIN_SPEED_KMH};
-pub(crate) use snap::METRES_PER_DEGREE;
 
 /// The largest network whose table of all pairs is computed: 8 bytes a pair, so 512 MiB.
 pub const TABLE_JUNCTIONS: usize = 8_192;

@@ -1,13 +1,10 @@
 //! The junction nearest to a position.
 
-use hailmesh_types::{GeoPoint, wrapped_longitude};
+use hailmesh_types::{GeoPoint, METRES_PER_DEGREE, wrapped_longitude};
 use rstar::primitives::GeomWithData;
 use rstar::{PointDistance, RTree};
 
 use super::Junction;
-
-/// Metres of a degree of latitude on the sphere that [`GeoPoint::distance_m`] uses.
-pub(crate) const METRES_PER_DEGREE: f64 = 6_371_008.8 * std::f64::consts::PI / 180.0;
 
 /// Tiles of the grid for each junction, and at most in all.
 const TILES_PER_JUNCTION: usize = 4;

@@ -3,14 +3,14 @@
 use std::f64::consts::TAU;
 use std::sync::Arc;
 
-use hailmesh_types::GeoPoint;
+use hailmesh_types::{GeoPoint, METRES_PER_DEGREE};
 use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
 use super::number::count;
 use super::{BOARDING_MS, DRAIN_MS, PATIENCE_MS, Scenario, ScenarioError, TripRequest, VehicleStart};
-use crate::roads::{Junction, Lattice, Link, METRES_PER_DEGREE, Roads};
+use crate::roads::{Junction, Lattice, Link, Roads};
 
 /// A city of right angles. Everything has a default: a downtown of 6 × 4 km with 200 cars
 /// and 600 riders an hour.

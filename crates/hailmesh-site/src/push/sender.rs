@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::time::Duration;
 
+use hailmesh_listener::limiter::{ConnectionLimiter, household};
 use reqwest::{Response, StatusCode, Url};
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
 use super::message::{BrowserKeys, PROOF_LIFETIME_S, VapidKey};
-use crate::limiter::{ConnectionLimiter, household};
 
 /// Maximum number of requests at a time.
 const REQUESTS_MAX: usize = 64;

@@ -5,15 +5,17 @@ use std::path::PathBuf;
 
 use clap::{CommandFactory as _, Error, FromArgMatches as _, Parser, Subcommand};
 use clap_complete::Shell;
+use hailmesh_demo::command::DemoArgs;
+use hailmesh_terminal::paths;
 
 use super::booking::BookingArgs;
 use super::driver::{DRIVER_HELP, ShiftArgs};
 use super::quote::QuoteArgs;
 use super::web::WebArgs;
 use super::{
-    AFTER_HELP, COMMAND_GROUPS_HELP, ConfigArgs, DemoArgs, DriverArgs, EventsArgs, Global, HELP_TEMPLATE,
-    KeyArgs, OffersArgs, PeersArgs, RideCommand, RiderArgs, VerifyArgs, app, coop, history, member,
-    node_options, notes, offer, paths, place, ride, sim, statement,
+    AFTER_HELP, COMMAND_GROUPS_HELP, ConfigArgs, DriverArgs, EventsArgs, Global, HELP_TEMPLATE, KeyArgs,
+    OffersArgs, PeersArgs, RideCommand, RiderArgs, VerifyArgs, app, coop, history, member, node_options,
+    notes, offer, place, ride, sim, statement,
 };
 
 const RIDER_HELP: &str = "\

@@ -1,10 +1,8 @@
 //! Every command accepts the options of a node, but only those that use them list them in `--help`.
 
 use clap::{Arg, Command};
+use hailmesh_terminal::flags::{is_node_option, without_node_options};
 
-/// The ids of the fields of [`Global`](super::Global) that only a node uses.
-const NODE_OPTIONS: [&str; 8] =
-    ["listen", "external", "bootstrap", "network", "no_mdns", "saver", "store", "api"];
 /// The commands that run a node, or check its settings.
 const NODE_COMMANDS: [&[&str]; 8] = [
     &["driver"],
@@ -23,7 +21,6 @@ const INSPECTED_NETWORK_HELP: &str =
 
 /// Hides the node options, and gives each node command visible ones. Clap joins global options of one id.
 pub(crate) fn listed_where_they_apply(program: Command) -> Command {
-    let is_node_option = |option: &Arg| NODE_OPTIONS.contains(&option.get_id().as_str());
     let visible: Vec<Arg> = program
         .get_arguments()
         .filter(|option| is_node_option(option))
@@ -32,7 +29,7 @@ pub(crate) fn listed_where_they_apply(program: Command) -> Command {
     let network = visible.iter().filter(|option| option.get_id() == "network");
     let network: Vec<Arg> =
         network.map(|option| option.clone().help_heading(None).help(INSPECTED_NETWORK_HELP)).collect();
-    let program = program.mut_args(|option| if is_node_option(&option) { option.hide(true) } else { option });
+    let program = without_node_options(program);
     let program = with_options(program, &["inspect"], &network);
     NODE_COMMANDS.into_iter().fold(program, |program, path| with_options(program, path, &visible))
 }

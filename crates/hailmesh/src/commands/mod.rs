@@ -6,7 +6,6 @@ mod change;
 mod config;
 mod coop;
 mod correct;
-mod demo;
 mod doctor;
 mod drivers;
 mod earnings;
@@ -55,7 +54,6 @@ use crate::cli::command::Command;
 use crate::cli::{CommandLine, RoleArg};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
-use crate::output::Output;
 
 /// Runs a command line.
 ///
@@ -63,7 +61,7 @@ use crate::output::Output;
 /// The failure with its exit code.
 pub(crate) async fn execute(line: CommandLine) -> Result<Exit, Failure> {
     let CommandLine { global, command } = line;
-    let out = Output { json: global.json, quiet: global.quiet };
+    let out = global.output();
     let homes = || Homes::new(&global);
     match command {
         Command::Booking(args) => booking::run(&homes()?, args.action, out).await,
@@ -87,7 +85,7 @@ pub(crate) async fn execute(line: CommandLine) -> Result<Exit, Failure> {
         Command::Invite => network::invite(&homes()?, out).await,
         Command::Events(args) => events::run(&homes()?, &args, out).await,
         Command::Doctor => doctor::run(&global, &homes()?, out).await,
-        Command::Demo(args) => demo::run(&global, &args, out).await,
+        Command::Demo(args) => hailmesh_demo::command::run(&global, &args).await,
         Command::Sim(command) => sim::run(command, out).await,
         Command::Verify(args) => verify::run(args, out),
         Command::Inspect { input } => inspect::run(&input, global.network.as_deref(), out),

@@ -1,7 +1,7 @@
 //! What happens to a town's car on its way, and what its receiver makes of it. Its node is told none of it.
 
 use hailmesh_market::Action;
-use hailmesh_types::{AgreementId, GeoPoint};
+use hailmesh_types::{AgreementId, GeoPoint, METRES_PER_DEGREE};
 
 use super::leg::{FixFault, Leg};
 use super::{DriverPerson, POSITION_INTERVAL_MS, Task, Trip};
@@ -9,7 +9,7 @@ use crate::city::freeze::Freeze;
 use crate::city::host::Host;
 use crate::city::shared::Shared;
 use crate::draws::Draws;
-use crate::roads::{Junction, METRES_PER_DEGREE};
+use crate::roads::Junction;
 
 const MINUTE_MS: u32 = 60_000;
 const REFUELLING_MS: u64 = 240_000;

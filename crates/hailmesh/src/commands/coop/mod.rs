@@ -11,7 +11,7 @@ mod report;
 mod serve;
 mod staff;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use hailmesh_node::config::Settings;
 use hailmesh_office::{Office, OfficeError};
@@ -31,8 +31,7 @@ pub(super) async fn run(
     action: CoopCommand,
     out: Output,
 ) -> Result<Exit, Failure> {
-    let opening = Office::open(homes.of(RoleArg::Relay));
-    let office = async { opening.await.map(|office| office.acting_as(&staff::actor())) };
+    let office = open(homes.of(RoleArg::Relay));
     match action {
         CoopCommand::Init(args) => profile::init(global, homes, args, out).await?,
         CoopCommand::Sign(args) => profile::sign(global, homes, &office.await?, &args, out).await?,
@@ -87,16 +86,14 @@ fn poster(office: &Office, file: Option<&Path>, out: Output) -> Result<(), Failu
     out.line(format!("wrote {}: open it in a browser, and print it", file.display()))
 }
 
-impl From<OfficeError> for Failure {
-    fn from(error: OfficeError) -> Self {
-        match error {
-            OfficeError::Invalid(_) => Self::usage(error),
-            OfficeError::Draft { .. } => Self::new(Exit::BadConfig, error),
-            OfficeError::Missing(ref home) => {
-                let usual = "`hailmesh coop init` founds one; --home names another folder";
-                Self::failed(&error).hint(crate::service::coop_hint(home).as_deref().unwrap_or(usual))
-            }
-            _ => Self::failed(error),
+/// Opens the office of a home, or says where the co-op of this machine is.
+async fn open(home: PathBuf) -> Result<Office, Failure> {
+    match Office::open(home).await {
+        Ok(office) => Ok(office.acting_as(&staff::actor())),
+        Err(ref error @ OfficeError::Missing(ref home)) => {
+            let usual = "`hailmesh coop init` founds one; --home names another folder";
+            Err(Failure::failed(error).hint(crate::service::coop_hint(home).as_deref().unwrap_or(usual)))
         }
+        Err(error) => Err(error.into()),
     }
 }

@@ -1,12 +1,12 @@
 //! `hailmesh sim live`.
 
+use hailmesh_demo::{Delivery, DemoConfig, Gossip, Report, Scene};
 use hailmesh_sim::city::Overlay;
 use serde::Serialize;
 use tokio_util::sync::CancellationToken;
 
 use super::machine;
 use crate::cli::sim::{Latency, SimLiveArgs};
-use crate::demo::{self, Delivery, DemoConfig, Gossip, Report, Scene};
 use crate::exit::{Exit, Failure};
 use crate::output::Output;
 use crate::signals::Signals;
@@ -91,7 +91,7 @@ pub(super) async fn run(args: &SimLiveArgs, out: Output) -> Result<Exit, Failure
     out.remark(format!("{} real nodes on loopback{links}, of which {riders} are riders", args.nodes));
     let before = machine::rss_mib();
     let (mut mesh_ready_s, mut completed) = (0.0, 0);
-    let report = demo::run(demo::Streets::default(), config, stop, |scene| match scene {
+    let report = hailmesh_demo::run(hailmesh_demo::Streets::default(), config, stop, |scene| match scene {
         Scene::Open { took, .. } => {
             mesh_ready_s = super::rounded(took.as_secs_f64(), 3);
             out.remark(format!("every rider sees a driver after {mesh_ready_s:.1} s"));

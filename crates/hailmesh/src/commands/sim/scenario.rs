@@ -148,7 +148,7 @@ fn town(wanted: &Wanted<'_>) -> Result<Scenario, Failure> {
         None => built_in_town::roads(),
     };
     let city = seeded(&built_in_town::demand(), wanted.demand_seed);
-    let scenario = city.generate_on(roads, built_in_town::centre()).map_err(bad)?;
+    let scenario = city.generate_on(roads, hailmesh_town::centre()).map_err(bad)?;
     Ok(Scenario { name: built_in_town::SCENARIO_NAME.to_owned(), ..scenario })
 }
 

@@ -57,11 +57,11 @@ fn open_in(folder: &Path, file: &str) -> Result<TableFile<'static>, Failure> {
 /// Opens a map, or makes the one that `hailmesh map import` would, so that simulated nodes know what real ones do.
 async fn open_map(path: &Path) -> Result<(Region, Network), String> {
     if !is_extract(path) {
-        return crate::map::roads_of(path).await;
+        return hailmesh_demo::map::roads_of(path).await;
     }
     let draft = Draft::read(path, &Speeds::default(), Rights::default());
     let region = draft.map_err(|error| format!("{}: {error}", path.display()))?.preview();
-    crate::map::with_roads(region, &path.display()).await
+    hailmesh_demo::map::with_roads(region, &path.display()).await
 }
 
 fn find(map: &Region, address: &str) -> Option<GeoPoint> {
@@ -131,7 +131,8 @@ pub(super) fn file(path: &Path, wanted: &Wanted<'_>) -> Result<Reading, Failure>
 /// The trips of a table that have a recorded time, on the roads of a map.
 pub(super) fn recorded(path: &Path, map: Region, flags: &TripArgs) -> Result<RecordedTrips, Failure> {
     let tables = open(path)?;
-    let (roads, map) = on_map(Handle::current().block_on(crate::map::with_roads(map, &"the extract")), None)?;
+    let (roads, map) =
+        on_map(Handle::current().block_on(hailmesh_demo::map::with_roads(map, &"the extract")), None)?;
     let geocoder = |address: &str| find(map.as_ref()?, address);
     RecordedTrips::read(roads, tables, &flags.format(), &geocoder).map_err(explain)
 }

@@ -7,6 +7,7 @@ use axum::Router;
 use axum::http::header;
 use axum::routing::get;
 use encoding_rs_io::DecodeReaderBytes;
+use hailmesh_listener::page;
 use hailmesh_node::home::open_within;
 use hailmesh_types::FileLimit;
 use serde::Deserialize;
@@ -16,7 +17,6 @@ use super::files::REPLAY_FILE;
 use crate::cli::sim::SimWatchArgs;
 use crate::exit::{Exit, Failure};
 use crate::output::Output;
-use crate::page;
 use crate::signals::Signals;
 
 /// The largest replay: browsers hold no longer text.

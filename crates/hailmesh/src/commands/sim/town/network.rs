@@ -4,6 +4,9 @@ use std::net::{Ipv4Addr, TcpListener};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 
+use hailmesh_demo::city::{links, socket, tcp};
+use hailmesh_demo::meter::Meter;
+use hailmesh_demo::slow_link::{LinkQuality, SlowLink};
 use hailmesh_market::Role;
 use hailmesh_net::{Tap, Tapped};
 use hailmesh_node::config::Settings;
@@ -15,9 +18,6 @@ use tokio::sync::Mutex;
 use super::relay::{NETWORK, Relay, hold_ports};
 use crate::cli::sim::SimLiveArgs;
 use crate::cli::sim_town::TownArgs;
-use crate::demo::city::{links, socket, tcp};
-use crate::demo::meter::Meter;
-use crate::demo::slow_link::{LinkQuality, SlowLink};
 use crate::exit::Failure;
 
 pub(super) struct Network {

@@ -5,12 +5,12 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
+use hailmesh_demo::slow_link::SlowLink;
 use hailmesh_types::PublicKey;
 use tempfile::TempDir;
 use tokio::time::{Instant, sleep};
 
 use crate::client::Client;
-use crate::demo::slow_link::SlowLink;
 use crate::exit::Failure;
 
 /// The name of the network. Only `main` asks for proofs of work.

@@ -3,6 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use hailmesh_demo::city::sees_a_driver;
+use hailmesh_demo::figures::total;
+use hailmesh_demo::people::{known, pay, reach, reasons, ride_request, said};
 use hailmesh_market::{Action, Completion, NoteCommand, Response, RideId, RideOrder, RideView, Role};
 use hailmesh_node::{NodeHandle, SearchRequest};
 use hailmesh_sim::scenario::TripRequest;
@@ -13,9 +16,6 @@ use tokio_util::sync::CancellationToken;
 
 use super::cars::{Car, Fleet};
 use super::network::{Member, Network};
-use crate::demo::city::sees_a_driver;
-use crate::demo::figures::total;
-use crate::demo::people::{known, pay, reach, reasons, ride_request, said};
 use crate::exit::Failure;
 
 /// The time from the agreement to the pickup, when the rider's circuits are counted.

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use hailmesh_demo::figures::total;
 use serde::Serialize;
 use tokio::time::Instant;
 
 use super::super::{machine, rounded};
 use super::cars::Fleet;
 use super::network::Network;
-use crate::demo::figures::total;
 use crate::exit::Failure;
 
 const BYTES_METRIC: &str = "hailmesh_libp2p_bandwidth_bytes_total";

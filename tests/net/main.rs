@@ -24,4 +24,5 @@ mod puppet;
 mod raw;
 mod restart;
 mod settle;
+mod stalls;
 mod stock;

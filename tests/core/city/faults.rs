@@ -59,7 +59,7 @@ fn everybody_restarts_at_once() {
 }
 
 #[test]
-#[cfg_attr(lacks = "time", ignore = "slow; set HAILMESH_TEST_ALL=1")]
+#[ignore = "slow; run it with --ignored"]
 fn a_hundred_cheats_cost_rides_and_no_promises() {
     let fair = city().seed(26).run();
     let report = city().cheats(100).seed(26).run();

@@ -6,4 +6,3 @@
 mod faults;
 mod matching;
 mod people;
-mod stalls;

@@ -77,7 +77,7 @@ def diagram() -> None:
     lines = []
     for package in packages:
         name, folder = package["name"], Path(package["manifest_path"]).parent
-        if folder.name != "tests":
+        if not name.endswith("-tests"):
             is_pure = any("The pure crates" in rules.read_text() for rules in folder.glob("clippy.toml"))
             colour = PALE_GREEN if is_pure else "white"
             lines.append(f'"{name}" [label="{name.removeprefix("hailmesh-")}" fillcolor="{colour}"]')

@@ -33,7 +33,7 @@ CORE = {
     "cli phones::a_driver_enrols_is_hailed_by_its_sticker_and_is_revoked",
     "cli phones::a_ride_outlasts_its_tab_its_relay_its_bundle_and_a_locked_screen",
 }
-# Twenty nodes, or five browsers, need both cores to answer within the protocol's timeouts.
+# Twelve nodes, or five browsers, need both cores to answer within the protocol's timeouts.
 ALONE = {"cli manual::readme::the_demo_looks_healthy", "cli screens::no_fare_is_lost_between_rides_back_to_back"}
 # By test program, filters for the tests that HAILMESH_TEST_ALL makes larger.
 SCALED = {

@@ -4,6 +4,7 @@
 //! `path:line: what is wrong`, so that one run shows all there is to repair. Nothing
 //! here compiles or runs our crates: the tests read files and `cargo metadata`.
 
+mod builds;
 mod dependencies;
 mod documents;
 mod files;

@@ -19,10 +19,10 @@ const EVENTS_PER_LINK: u32 = 15;
 #[derive(Debug, Clone, Args)]
 pub struct DemoArgs {
     /// Driver nodes, 1 to 500.
-    #[arg(long, env = "HAILMESH_DEMO_DRIVERS", default_value_t = 30, value_parser = clap::value_parser!(u16).range(1..=500))]
+    #[arg(long, env = "HAILMESH_DEMO_DRIVERS", default_value_t = 9, value_parser = clap::value_parser!(u16).range(1..=500))]
     pub drivers: u16,
     /// Rider nodes, 1 to 500.
-    #[arg(long, env = "HAILMESH_DEMO_RIDERS", default_value_t = 10, value_parser = clap::value_parser!(u16).range(1..=500))]
+    #[arg(long, env = "HAILMESH_DEMO_RIDERS", default_value_t = 3, value_parser = clap::value_parser!(u16).range(1..=500))]
     pub riders: u16,
     /// End after this number of completed rides.
     #[arg(long, env = "HAILMESH_DEMO_RIDES", value_parser = clap::value_parser!(u32).range(1..))]

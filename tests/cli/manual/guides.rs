@@ -16,7 +16,7 @@ fn shape(line: &str) -> Vec<&str> {
     line.split_whitespace().filter(|word| !word.contains(varies)).collect()
 }
 
-/// The `$ hailmesh` commands of a page. They run in the page's order, and each must print the lines below it.
+/// The `$ hailmesh` and `$ cargo node` commands of a page. They run in the page's order, and each must print the lines below it.
 pub(super) struct Examples<'a> {
     reader: &'a Place,
     /// The examples that have not run yet: the arguments, and then the lines that are shown.
@@ -28,7 +28,8 @@ pub(super) struct Examples<'a> {
 
 impl<'a> Examples<'a> {
     pub(super) fn of(page: &str, reader: &'a Place) -> Self {
-        let left = read(page).split("\n$ hailmesh ").skip(1).map(str::to_owned).collect();
+        let page = read(page).replace("\n$ cargo node ", "\n$ hailmesh ");
+        let left = page.split("\n$ hailmesh ").skip(1).map(str::to_owned).collect();
         Self { reader, left, invite: None, boarding_code: None, nodes: Vec::new() }
     }
 

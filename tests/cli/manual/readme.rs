@@ -16,8 +16,7 @@ fn each_command_prints_what_is_shown() {
 #[test]
 #[cfg_attr(lacks = "time", ignore = "slow; set HAILMESH_TEST_ALL=1")]
 fn the_demo_looks_healthy() {
-    // Half of the usual city, because tests have a less optimised program than `cargo demo`.
-    let output = Place::new("demo").run(&["demo", "--drivers", "15", "--riders", "5", "--rides", "20"]);
+    let output = Place::new("demo").run(&["demo", "--rides", "20"]);
     let (out, err) = texts(&output);
     assert!(output.status.success() && out.contains("20 completed"), "{out}{err}");
     assert!(!err.contains("WARN") && !out.contains("no ride"), "{out}{err}");

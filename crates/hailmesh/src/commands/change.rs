@@ -10,9 +10,10 @@ use serde_json::{Value, json};
 
 use super::itinerary::{self, ahead, change_in_words, pending, way};
 use super::locate::{near, waypoint, waypoints};
-use super::ride::{confirm, sum_for};
+use super::prompt::confirm;
 use super::ride_words::called;
 use super::select_ride::{self, SelectedRide};
+use super::sums::sum_for;
 use crate::cli::itinerary::ChangeArgs;
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;

@@ -8,9 +8,11 @@ use hailmesh_wire::{MovementKind, PaymentMethod};
 use serde_json::json;
 
 use super::payment;
-use super::ride::{confirm, details, post, print_step, sum_for};
+use super::prompt::confirm;
+use super::ride_action::{details, post, print_step};
 use super::ride_words::{called, corrections, other_car};
 use super::select_ride::{self, SelectedRide};
+use super::sums::sum_for;
 use crate::cli::correct::{CarArg, CorrectArgs};
 use crate::exit::Failure;
 use crate::homes::Homes;

@@ -6,7 +6,7 @@ use hailmesh_wire::RideState;
 use serde::Deserialize;
 use serde_json::json;
 
-use super::ride::{details, post};
+use super::ride_action::{details, post};
 use super::ride_words::called;
 use super::select_ride;
 use crate::cli::RideIdArg;

@@ -5,7 +5,7 @@ use std::io::{self, IsTerminal as _};
 use hailmesh_api::schemas::{MeJson, PlaceJson, PlacesJson, WaypointJson};
 use hailmesh_types::{GeoPoint, Place};
 
-use super::ride::ask;
+use super::prompt::ask;
 use crate::cli::place::Spot;
 use crate::client::Client;
 use crate::exit::Failure;

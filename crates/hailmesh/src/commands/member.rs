@@ -6,7 +6,7 @@ use hailmesh_api::schemas::{CoopJson, EnrolmentJson, FaresJson, MemberJson, Mone
 use hailmesh_coop::MemberState;
 use serde_json::json;
 
-use super::app::drawn;
+use super::links::drawn;
 use crate::cli::member::{EnrolArgs, MemberArgs};
 use crate::client::{self, Client, Pick};
 use crate::exit::{Exit, Failure};

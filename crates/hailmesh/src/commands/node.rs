@@ -35,7 +35,7 @@ use self::desk::DeskLaunch;
 use super::health::{Monitor, Subjects};
 pub(super) use super::joined::Hosted;
 use super::ride_words::{called, state};
-use super::{app, heading, joined, offer, passphrase, settings, site};
+use super::{heading, joined, links, offer, passphrase, settings, site};
 use crate::cli::driver::ShiftArgs;
 use crate::cli::web::WebArgs;
 use crate::cli::{DriverArgs, Global, RiderArgs, RoleArg};
@@ -311,7 +311,7 @@ impl<'a> NodeLaunch<'a> {
         if let Some(link) =
             server.as_ref().filter(|_| self.opens_app).and_then(|server| server.sign_in_link().ok())
         {
-            app::open(&link, self.out);
+            links::open(&link, self.out);
         }
         let ended = tokio::select! {
             ended = &mut task => Some(ended),

@@ -92,7 +92,7 @@ fn show(order: &OrderJson, out: Output) -> Result<(), Failure> {
             "note",
             coming(order)
                 .filter(|ride| ride.finishing_another_ride)
-                .map(|_| super::ride::FINISHING.to_owned()),
+                .map(|_| super::ride_words::FINISHING.to_owned()),
         ),
         ("boarding code", coming(order).and_then(|ride| ride.boarding_code.clone())),
         ("long code", coming(order).and_then(|ride| ride.boarding_secret.clone())),

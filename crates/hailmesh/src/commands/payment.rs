@@ -7,10 +7,11 @@ use hailmesh_wire::{MovementKind, PaymentMethod, Signers};
 use serde::Serialize;
 use serde_json::json;
 
-use super::app::drawn;
-use super::ride::{confirm, sum_for};
+use super::links::drawn;
+use super::prompt::confirm;
 use super::ride_words::called;
 use super::select_ride::{self, SelectedRide};
+use super::sums::sum_for;
 use super::{receipt, unusual};
 use crate::cli::notes::{ConfirmRefundArgs, PaidArgs, PayArgs};
 use crate::client::CodedFailure;

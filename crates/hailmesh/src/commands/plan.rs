@@ -6,7 +6,7 @@ use hailmesh_api::schemas::{PlanJson, PlannedRideJson, RideJson, RideSummary};
 use hailmesh_market::DriverStep;
 use hailmesh_types::Role;
 
-use super::ride::ask;
+use super::prompt::ask;
 use super::ride_words::{called, next_step};
 use crate::client::Client;
 use crate::exit::Failure;

@@ -26,7 +26,7 @@ pub(super) async fn run(
     } else {
         None
     };
-    let said = super::ride::details(&found.node, &found.ride.ride_id).await?.correction;
+    let said = super::ride_action::details(&found.node, &found.ride.ride_id).await?.correction;
     let correction = match fetch(&found.node, &found.path("correction-proof")).await {
         Err(failure) if said.signed.is_some() => return Err(failure),
         fetched => fetched.ok(),

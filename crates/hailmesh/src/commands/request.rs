@@ -16,8 +16,9 @@ use hailmesh_wire::RideState;
 use serde_json::{Value, json};
 
 use super::locate::{near, waypoint, waypoints};
-use super::ride::{ask, confirm, details, is_firm, refusal};
-use super::ride_words::{called, eta, next_step, vehicle};
+use super::prompt::{ask, confirm};
+use super::ride_action::details;
+use super::ride_words::{called, eta, is_firm, next_step, refusal, vehicle};
 use super::select_ride::SelectedRide;
 use super::{itinerary, late_car};
 use crate::cli::itinerary::{OrderArgs, PassengerArgs, StopArgs};
@@ -383,7 +384,7 @@ async fn firm(node: &Client, ride: &RideJson, out: Output) -> Result<(), Failure
     let settled = ride.settle_ms.map_or_else(String::new, |ms| format!(", settled in {ms} ms"));
     out.line(format!("ride {} is firm: {most}{fare}{eta}{settled}", called(summary)))?;
     if ride.finishing_another_ride {
-        out.line(super::ride::FINISHING)?;
+        out.line(super::ride_words::FINISHING)?;
     }
     let details = details(node, &summary.ride_id).await?;
     let dearer_car = late_car::dearer_car(summary, details.waits_for.as_ref());

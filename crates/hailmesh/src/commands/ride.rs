@@ -2,11 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::io::{self, IsTerminal as _};
-use std::time::Duration;
 
 use hailmesh_api::schemas::{
-    self, BoardJson, CompleteJson, CounterJson, DisputeJson, DoneJson, EnRouteJson, ItineraryJson,
-    ListedRideJson, ListedRidesJson, RateJson, RideDetailsJson, RideJson, RideSummary,
+    BoardJson, CompleteJson, CounterJson, DisputeJson, DoneJson, EnRouteJson, ListedRideJson,
+    ListedRidesJson, RateJson, RideJson, RideSummary,
 };
 use hailmesh_types::{Money, Place, Role};
 use hailmesh_wire::RideState;
@@ -14,24 +13,18 @@ use serde::Serialize;
 use serde_json::json;
 
 use super::here::position;
-use super::ride_words::{balance, bill_items, called, commands_for, cost, next_step, row_of, state};
+use super::prompt::{ask, confirm};
+use super::ride_action::{details, post, post_sum, print_step};
+use super::ride_words::{balance, called, cost, is_firm, next_step, objections, row_of, state};
 use super::select_ride::{self, SelectedRide};
-use super::{booking, change, correct, itinerary, late_car, notes, payment, receipt, request, show, unusual};
+use super::sums::{agree_to_fee, sum_for};
+use super::{booking, change, correct, itinerary, late_car, notes, payment, receipt, request, show};
 use crate::cli::itinerary::OrderArgs;
 use crate::cli::{ListArgs, RideCommand, RideIdArg};
-use crate::client::{self, Client, CodedFailure};
+use crate::client;
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
-
-/// What a rider is told of a car that has, or may still have, another passenger.
-pub(super) const FINISHING: &str = "the car is finishing another ride";
-/// What a user is told of an ended ride while the other side lacks something that the user has signed.
-pub(super) const UNDELIVERED: &str =
-    "what you have signed has not reached the other side yet; your node tries until a day after the ride";
-/// How often, and how many times, a command looks whether its note has arrived.
-const DELIVERY_POLL_INTERVAL: Duration = Duration::from_millis(250);
-const DELIVERY_POLLS_MAX: usize = 12;
 
 pub(super) async fn run(homes: &Homes, action: RideCommand, out: Output) -> Result<Exit, Failure> {
     let nothing = json!({});
@@ -201,12 +194,6 @@ async fn list(homes: &Homes, args: &ListArgs, out: Output) -> Result<(), Failure
     Ok(())
 }
 
-/// Whether a ride is firm or further on its way to completion.
-pub(super) fn is_firm(ride: &RideSummary) -> bool {
-    use RideState::{Arrived, Completed, EnRoute, Firm, InProgress};
-    matches!(ride.state(), Some(Firm | EnRoute | Arrived | InProgress | Completed))
-}
-
 /// Reports the arrival. A driver at a terminal is asked first if its last position is far from the pickup.
 async fn arrive(homes: &Homes, ride: &RideIdArg, out: Output) -> Result<(), Failure> {
     let found = select_ride::find(homes, ride.ride.as_deref(), "arrive").await?;
@@ -242,81 +229,6 @@ async fn act_on(
     out: Output,
 ) -> Result<(), Failure> {
     print_step(found, action, &post(found, action, body).await?, out).await
-}
-
-/// Prints the state of a ride after an action, and the user's next step.
-pub(super) async fn print_step(
-    found: &SelectedRide,
-    action: &str,
-    after: &RideJson,
-    out: Output,
-) -> Result<(), Failure> {
-    let is_answer = ["accept", "correct", "decline"].iter().any(|answer| action.starts_with(answer));
-    let delivered =
-        if is_answer && !found.ride.is_open() { Some(await_delivery(found, out).await?) } else { None };
-    let after = delivered.as_ref().unwrap_or(after);
-    if out.json {
-        out.document(after)?;
-        return unanswered(action, &after.summary);
-    }
-    if action == "rate" {
-        return out.line(format!("ride {} is rated", called(&after.summary)));
-    }
-    out.line(format!("ride {} is {}", called(&after.summary), state(&after.summary)))?;
-    unanswered(action, &after.summary)?;
-    if action == "complete"
-        && let Some(total) = &after.total
-    {
-        let items = details(&found.node, &found.ride.ride_id).await?.bill.as_ref().and_then(bill_items);
-        let items = items.map(|items| format!(" ({items})")).unwrap_or_default();
-        out.remark(format!("your bill is {}{items}", output::money(total)));
-    } else if after.corrected && is_answer {
-        out.remark(format!("its cost is {}", cost(&after.summary, after.price.as_ref())));
-    }
-    if let Some(next) = next_step_on(after, &itinerary::of(found).await?) {
-        out.remark(format!("next: {next}"));
-    }
-    if let Some(next) = super::plan::step_of_other_ride(&found.node, &after.summary).await? {
-        out.remark(format!("next: {next}"));
-    }
-    Ok(())
-}
-
-/// Gives a note about an ended ride a moment to arrive and to be answered. Returns the ride as it stands then, and
-/// tells the user if the other side does not have the note.
-async fn await_delivery(found: &SelectedRide, out: Output) -> Result<RideJson, Failure> {
-    let mut is_delivered = false;
-    for _ in 0..DELIVERY_POLLS_MAX {
-        is_delivered = !details(&found.node, &found.ride.ride_id).await?.undelivered;
-        tokio::time::sleep(DELIVERY_POLL_INTERVAL).await;
-        if is_delivered {
-            break;
-        }
-    }
-    if !is_delivered {
-        out.remark(format!("warning: {UNDELIVERED}"));
-    }
-    found.node.get(&format!("/v1/rides/{}", found.ride.ride_id)).await
-}
-
-/// The failure of an action that the node has accepted, but that the other side has not
-/// answered as it must.
-fn unanswered(action: &str, after: &RideSummary) -> Result<(), Failure> {
-    match action {
-        "board" if !matches!(after.state(), Some(RideState::InProgress | RideState::Completed)) => {
-            Err(Failure::failed("the rider's node has not confirmed the code yet")
-                .hint("your node retries automatically; `hailmesh ride show` says when it has the answer"))
-        }
-        "accept" if after.role() == Some(Role::Rider) => Ok(()),
-        "accept" if after.state() == Some(RideState::Released) => Err(Failure::new(
-            Exit::NoMatch,
-            "the rider does not need your car any more, and has perhaps taken another: you are free again",
-        )),
-        "accept" if !is_firm(after) && !after.is_open() => {
-            Err(Failure::new(Exit::NoMatch, "the rider has not confirmed in time: you are free again"))
-        }
-        _ => Ok(()),
-    }
 }
 
 /// Accepts a request, a change, a final fare or a claim. A rider without a terminal names the sum that it has
@@ -381,31 +293,6 @@ async fn accept(
     act_on(found, &action, &json!({}), out).await
 }
 
-pub(super) async fn details(node: &Client, ride: &str) -> Result<RideDetailsJson, Failure> {
-    node.get(&format!("/v1/rides/{ride}/details")).await
-}
-
-/// Each reason why the rider has to decide on a bill or a claim.
-pub(super) fn objections(ride: &RideJson, details: &RideDetailsJson) -> Vec<String> {
-    if details.objections.is_empty() {
-        ride.doubt.iter().cloned().collect()
-    } else {
-        details.objections.iter().map(ToString::to_string).collect()
-    }
-}
-
-/// A sentence that says that a driver refuses this rider, and until when.
-pub(super) fn refusal(details: &RideDetailsJson) -> Option<String> {
-    details.refused.then(|| match &details.refused_until {
-        Some(until) => format!(
-            "a driver near you refuses your requests until {}, after rides that were booked from your connection \
-             and not taken",
-            output::clock(until)
-        ),
-        None => "a driver near you refuses your requests for now".to_owned(),
-    })
-}
-
 /// Proposes another fare, in the currency of the tariff.
 async fn counter(homes: &Homes, ride: &RideIdArg, fare: &str, out: Output) -> Result<(), Failure> {
     let found = select_ride::find(homes, ride.ride.as_deref(), "counter").await?;
@@ -429,98 +316,6 @@ async fn counter(homes: &Homes, ride: &RideIdArg, fare: &str, out: Output) -> Re
         return out.document(&after);
     }
     out.line(format!("you have proposed {named}; if the rider agrees, the ride is firm"))
-}
-
-/// Sends an action. A refusal names the ride as its user does, and says the next step.
-pub(super) async fn post(
-    found: &SelectedRide,
-    action: &str,
-    body: &impl Serialize,
-) -> Result<RideJson, Failure> {
-    post_sum(found, action, body, false).await
-}
-
-/// As [`post`], for an action with a sum that its user may have confirmed.
-pub(super) async fn post_sum(
-    found: &SelectedRide,
-    action: &str,
-    body: &impl Serialize,
-    is_sure: bool,
-) -> Result<RideJson, Failure> {
-    let SelectedRide { node, ride, .. } = found;
-    let path = format!("/v1/rides/{}", ride.ride_id);
-    let (refused, code) = match unusual::post(found, action, body, is_sure).await {
-        Ok(after) => return Ok(after),
-        Err(CodedFailure { failure, code }) => (node.named(failure).await, code),
-    };
-    if code == "busy"
-        && let Some(first) = super::plan::on_board(&super::plan::of(node).await?).map(called)
-    {
-        let text = format!("another ride is under way: ride {first} comes first, and has no bill yet");
-        return Err(Failure { message: text, ..refused }
-            .hint(format!("`hailmesh ride complete {first}` sends the bill")));
-    }
-    if refused.exit != Exit::Failed || refused.hint.is_some() {
-        return Err(refused);
-    }
-    // The ride's next step is no hint for a refused rating.
-    if action == "rate" {
-        return Err(refused);
-    }
-    let Ok(now) = node.get::<RideJson>(&path).await else { return Err(refused) };
-    if matches!(code.as_str(), "several_bills" | "claim_needs_total")
-        && let Some(bill) = now.summary.claimed.as_ref().or(now.total.as_ref())
-    {
-        let sum = output::money(bill).replace(' ', "");
-        return Err(Failure::usage(format!("{}: add --total {sum}", refused.message)));
-    }
-    if code == "rider_unreachable" {
-        return Err(refused.hint("ask the rider to open the app: the ride begins when it answers"));
-    }
-    if action == "board" && select_ride::fits("board", &now.summary) {
-        return Err(refused.hint("ask the rider for the code again"));
-    }
-    let possible = commands_for(&details(node, &ride.ride_id).await?.actions);
-    Err(match next_step(&now) {
-        Some(next) => refused.hint(next),
-        None if !possible.is_empty() && now.summary.state() != Some(RideState::InProgress) => {
-            refused.hint(format!("possible now: {possible}"))
-        }
-        None if now.summary.state() == Some(RideState::InProgress) => {
-            refused.hint("the driver ends the ride; `hailmesh ride end` ends it without the driver")
-        }
-        None if now.summary.is_open() => refused.hint("`hailmesh ride show` says how it stands"),
-        None => refused.hint("it is over; `hailmesh ride list` shows all rides"),
-    })
-}
-
-/// Parses a sum into minor units of the currency of the ride.
-pub(super) fn sum_for(flag: &str, text: &str, ride: &RideSummary) -> Result<u64, Failure> {
-    let currency = ride.fare.as_ref().and_then(|fare| fare.currency.parse().ok());
-    let sum = Money::read(text, currency).map_err(|error| Failure::usage(format!("{flag}: {error}")))?;
-    if let Some(own) = currency.filter(|own| *own != sum.currency) {
-        return Err(Failure::usage(format!("{flag} {text}: the ride is in {own}")));
-    }
-    Ok(sum.amount.minor())
-}
-
-/// The fee of a cancellation in minor units. The user must have seen it before paying it.
-pub(super) fn agree_to_fee(fee: Option<&schemas::Money>, agreed: Option<&str>) -> Result<u64, Failure> {
-    let Some(fee) = fee.filter(|fee| fee.amount > 0) else { return Ok(0) };
-    let sum = output::money(fee);
-    let agreed = match agreed {
-        Some(text) => {
-            Money::read(text, fee.currency.parse().ok()).is_ok_and(|agreed| agreed.to_string() == sum)
-        }
-        None if io::stdin().is_terminal() => {
-            confirm(&format!("cancelling now costs {sum}; cancel all the same?"))?
-        }
-        None => false,
-    };
-    let sum = sum.replace(' ', "");
-    agreed
-        .then_some(fee.amount)
-        .ok_or_else(|| Failure::usage(format!("cancelling now costs {sum}: to accept it, add --fee {sum}")))
 }
 
 async fn cancel(homes: &Homes, ride: &RideIdArg, agreed: Option<&str>, out: Output) -> Result<(), Failure> {
@@ -581,28 +376,9 @@ async fn share(homes: &Homes, ride: &RideIdArg, at: Option<Place>, out: Output) 
     ))
 }
 
-/// The user's next step in a ride with stops and changes.
-pub(super) fn next_step_on(ride: &RideJson, route: &ItineraryJson) -> Option<String> {
-    let is_driving = ride.total.is_none() && ride.next.as_ref()?.action.as_deref() == Some("complete");
-    itinerary::drivers_step(route, called(&ride.summary)).filter(|_| is_driving).or_else(|| next_step(ride))
-}
-
 fn ask_code() -> Result<String, Failure> {
     if !io::stdin().is_terminal() {
         return Err(Failure::usage("add --code CODE, the six digits that the rider tells you"));
     }
     ask("boarding code of the rider: ")
-}
-
-/// Asks the user at the terminal a question whose answer is no unless the user says yes.
-pub(super) fn confirm(question: &str) -> Result<bool, Failure> {
-    Ok(matches!(ask(&format!("{question} [y/N] "))?.to_lowercase().as_str(), "y" | "yes"))
-}
-
-/// Asks the user at the terminal.
-pub(super) fn ask(question: &str) -> Result<String, Failure> {
-    output::prompt(question);
-    let mut line = String::new();
-    io::stdin().read_line(&mut line).map_err(|error| Failure::failed(format!("terminal: {error}")))?;
-    Ok(line.trim().to_owned())
 }

@@ -1,14 +1,20 @@
 //! Rides in words: their names, states and costs, and the user's next step with its command.
 
 use hailmesh_api::schemas::{
-    BillJson, CorrectionJson, EndingJson, NextJson, OtherCarJson, PriceJson, RideJson, RideSummary,
-    VehicleJson, WantedJson,
+    BillJson, CorrectionJson, EndingJson, NextJson, OtherCarJson, PriceJson, RideDetailsJson, RideJson,
+    RideSummary, VehicleJson, WantedJson,
 };
 use hailmesh_market::FareBasis;
 use hailmesh_types::Role;
 use hailmesh_wire::RideState;
 
 use crate::output;
+
+/// What a rider is told of a car that has, or may still have, another passenger.
+pub(super) const FINISHING: &str = "the car is finishing another ride";
+/// What a user is told of an ended ride while the other side lacks something that the user has signed.
+pub(super) const UNDELIVERED: &str =
+    "what you have signed has not reached the other side yet; your node tries until a day after the ride";
 
 /// The name of a ride, or its id before it has a name.
 pub(super) fn called(ride: &RideSummary) -> &str {
@@ -29,6 +35,33 @@ pub(super) fn state_in_words(state: &str, cancelled_by: Option<&str>) -> String 
         state => state,
     };
     format!("{}{by}", state.replace('_', " "))
+}
+
+/// Whether a ride is firm or further on its way to completion.
+pub(super) fn is_firm(ride: &RideSummary) -> bool {
+    use RideState::{Arrived, Completed, EnRoute, Firm, InProgress};
+    matches!(ride.state(), Some(Firm | EnRoute | Arrived | InProgress | Completed))
+}
+
+/// Each reason why the rider has to decide on a bill or a claim.
+pub(super) fn objections(ride: &RideJson, details: &RideDetailsJson) -> Vec<String> {
+    if details.objections.is_empty() {
+        ride.doubt.iter().cloned().collect()
+    } else {
+        details.objections.iter().map(ToString::to_string).collect()
+    }
+}
+
+/// A sentence that says that a driver refuses this rider, and until when.
+pub(super) fn refusal(details: &RideDetailsJson) -> Option<String> {
+    details.refused.then(|| match &details.refused_until {
+        Some(until) => format!(
+            "a driver near you refuses your requests until {}, after rides that were booked from your connection \
+             and not taken",
+            output::clock(until)
+        ),
+        None => "a driver near you refuses your requests for now".to_owned(),
+    })
 }
 
 /// A ride as a line of a table, with its cost in words. The id stands in for a name only.

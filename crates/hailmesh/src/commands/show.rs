@@ -6,10 +6,10 @@ use hailmesh_api::schemas::{ContactJson, MessagesJson, RideJson, StateJson};
 use hailmesh_types::Role;
 use hailmesh_wire::RideState;
 
-use super::ride::{FINISHING, UNDELIVERED, details, next_step_on, objections, refusal};
+use super::ride_action::{details, next_step_on};
 use super::ride_words::{
-    balance, bill_items, called, commands_for, corrections, cost, eta, next_step, other_car, state,
-    state_in_words, vehicle, wanted,
+    FINISHING, UNDELIVERED, balance, bill_items, called, commands_for, corrections, cost, eta, next_step,
+    objections, other_car, refusal, state, state_in_words, vehicle, wanted,
 };
 use super::select_ride::SelectedRide;
 use super::{drivers, itinerary, late_car, notes, payment};

@@ -9,7 +9,7 @@ use hailmesh_office::Office;
 use hailmesh_site::{Acme, Bundle, CertificateSource, MapCertifier, Site, SiteError};
 use hailmesh_types::PublicKey;
 
-use super::app::drawn;
+use super::links::drawn;
 use crate::cli::web::WebArgs;
 use crate::exit::{Exit, Failure};
 use crate::output::Output;

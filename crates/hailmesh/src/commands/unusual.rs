@@ -6,7 +6,7 @@ use reqwest::Method;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::ride::confirm;
+use super::prompt::confirm;
 use super::select_ride::SelectedRide;
 use crate::client::CodedFailure;
 use crate::exit::Failure;

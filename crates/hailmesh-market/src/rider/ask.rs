@@ -176,9 +176,11 @@ impl Rider {
     }
 
     pub(super) fn on_ask_overdue(&mut self, shared: &mut Shared, request: StatementId) {
-        // With another car's yes in hand, the rider can afford the time of a slow link.
-        let mut with_yes = self.searches.values().filter(|search| search.stage.yes().is_some());
-        let sent = with_yes.find_map(|search| Some(search.asks.get(&request)?.request.body().issued));
+        // With another car's ACCEPT pending, the rider can afford the time of a slow link.
+        let mut with_pending_accept =
+            self.searches.values().filter(|search| search.stage.pending_accept().is_some());
+        let sent =
+            with_pending_accept.find_map(|search| Some(search.asks.get(&request)?.request.body().issued));
         if let Some(due) =
             sent.map(|sent| sent + SLOWEST_ANSWER_TIME).filter(|due| shared.context.now() < *due)
         {

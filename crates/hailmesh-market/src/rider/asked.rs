@@ -92,8 +92,8 @@ impl AskFailure {
     }
 }
 
-/// A yes that waits for the answer of a better car.
-pub(super) struct WaitingAccept {
+/// An ACCEPT that waits for the answer of a better car.
+pub(super) struct PendingAccept {
     pub(super) asked: Asked,
     pub(super) accept: Verified<Accept>,
     /// The end of the wait, at half of the ACCEPT's hold: the CONFIRM must still arrive in time.

@@ -1,11 +1,11 @@
-//! Which yes counts, and when the other phones stop ringing (P5.15).
+//! Which ACCEPT counts, and when the other phones stop ringing (P5.15).
 
 use std::collections::BTreeSet;
 
 use hailmesh_types::{Duration, PublicKey};
 use hailmesh_wire::{Accept, Extensions, Frame, Reject, RejectReason, Verified};
 
-use super::asked::WaitingAccept;
+use super::asked::PendingAccept;
 use super::{Asked, Rider};
 use crate::context::Context;
 use crate::journal::RideId;
@@ -16,11 +16,12 @@ use crate::signing::Signing;
 use crate::timers::Timer;
 
 impl Rider {
-    /// The drivers who decide on, or have just said yes to, another ride of this node. A desk's rides do not compete.
+    /// The drivers who decide on, or have just accepted, another ride of this node. A desk's rides do not compete.
     pub(super) fn ringing_for_others(&self, ride: RideId) -> BTreeSet<PublicKey> {
         let others = self.searches.values().filter(|search| search.ride != ride);
-        let asked =
-            others.flat_map(|search| search.asks.values().chain(search.stage.yes().map(|yes| &yes.asked)));
+        let asked = others.flat_map(|search| {
+            search.asks.values().chain(search.stage.pending_accept().map(|pending| &pending.asked))
+        });
         asked.filter(|asked| asked.human).map(|asked| *asked.offer.key()).collect()
     }
 
@@ -35,7 +36,7 @@ impl Rider {
         accept: &Verified<Accept>,
     ) {
         let Some(search) = self.searches.get_mut(&ride) else { return };
-        match search.stage.yes() {
+        match search.stage.pending_accept() {
             Some(first) if first.accept.id() == accept.id() => return to.nothing(),
             Some(first) if first.asked.preference <= asked.preference => {
                 self.take_accept(&mut shared.market_mut(), to, None, accept);
@@ -46,7 +47,7 @@ impl Rider {
         let hold = accept.body().hold;
         let until = shared.context.now()
             + hold.half().min(hold.saturating_sub(shared.peers.round_trips(2, &shared.context)));
-        let worse = search.stage.hold_yes(WaitingAccept { asked, accept: accept.clone(), until });
+        let worse = search.stage.hold_accept(PendingAccept { asked, accept: accept.clone(), until });
         self.look(shared, ride, to);
         to.nothing();
         if let Some(worse) = worse {
@@ -54,10 +55,10 @@ impl Rider {
         }
     }
 
-    /// P5.15: the rider no longer needs the drivers who decide, or have said yes.
+    /// P5.15: the rider no longer needs the drivers who decide, or have accepted.
     pub(super) fn dismiss_deciding(&mut self, shared: &mut MarketMut<'_>, ride: RideId) {
         let Some(search) = self.searches.get_mut(&ride) else { return };
-        let waiting = search.stage.take_yes();
+        let waiting = search.stage.take_pending_accept();
         let deciding: Vec<_> = search.asks.extract_if(.., |_, asked| asked.takes_time()).collect();
         for (request, asked) in deciding {
             shared.context.clear_timer(Timer::Ask(request));

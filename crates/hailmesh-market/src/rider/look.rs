@@ -65,7 +65,7 @@ impl Rider {
     /// The cars that a search may ask, in order. A desk's rides do not compete for a driver who decides.
     fn cars_to_ask(&mut self, shared: &mut RidesMut<'_>, ride: RideId) -> Option<Survey> {
         let search = self.searches.get(&ride)?;
-        let mut cars = match (self.is_shopping(ride), search.stage.yes()) {
+        let mut cars = match (self.is_shopping(ride), search.stage.pending_accept()) {
             (true, None) => return self.survey_market(shared, ride),
             (true, Some(_)) => search.rank_drivers(shared.view(), &self.experience),
             (false, _) => {
@@ -81,10 +81,12 @@ impl Rider {
     }
 
     fn confirm_waiting(&mut self, shared: &mut MarketMut<'_>, ride: RideId, to: &mut Responder) {
-        let Some(yes) = self.searches.get_mut(&ride).and_then(|search| search.stage.take_yes()) else {
+        let Some(pending) =
+            self.searches.get_mut(&ride).and_then(|search| search.stage.take_pending_accept())
+        else {
             return;
         };
-        self.take_accept(shared, to, Some(&yes.asked), &yes.accept);
+        self.take_accept(shared, to, Some(&pending.asked), &pending.accept);
         if self.is_shopping(ride) {
             shared.context.wake_search(ride, shared.context.now());
         }

@@ -2,7 +2,7 @@
 //!
 //! * `searching`: how a search begins and ends; `look`: one look at the market; `planner`: whom to ask, and when.
 //! * `choice`: the ranking of cars, and the limit of a fare; `admission`: which could come; `turn`: when each is asked; `shortage`: why none is.
-//! * `request`, `ask`: the REQUEST and its answers; `deciding`: which yes counts; `offer`: how drivers hear of a rider.
+//! * `request`, `ask`: the REQUEST and its answers; `deciding`: which ACCEPT counts; `offer`: how drivers hear of a rider.
 //! * `drives`, `probe`: how far cars are; `conduct`, `standing`: how they have behaved, in a search and before it.
 //! * `search`, `asked`: the state of one search, and of one REQUEST; `certificates`: what a desk presents.
 //! * `accept`: from an ACCEPT to the end of the ride; `ending`: the user's own ends.

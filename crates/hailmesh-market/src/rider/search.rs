@@ -199,7 +199,7 @@ impl Search {
         }
     }
 
-    /// Whether the search has neither an agreed car nor a yes.
+    /// Whether the search has neither an agreed car nor a pending ACCEPT.
     pub(super) const fn is_without_car(&self) -> bool {
         matches!(self.stage, Stage::Seeking)
     }

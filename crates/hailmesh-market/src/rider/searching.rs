@@ -91,7 +91,7 @@ impl Rider {
     pub(super) fn stop_if_alone(&mut self, shared: &mut Shared, ride: RideId) {
         let Some(search) = self.searches.get(&ride) else { return };
         if search.asks.is_empty()
-            && search.stage.yes().is_none()
+            && search.stage.pending_accept().is_none()
             && search.rank_drivers(shared.view(), &self.experience).ranked.is_empty()
         {
             self.stop_search(shared, ride, RideState::Declined, Some(Reason::DriverCountered));
@@ -112,7 +112,9 @@ impl Rider {
 
     /// Whether a REQUEST for this ride waits for its answer.
     pub(crate) fn is_asking(&self, ride: RideId) -> bool {
-        self.searches.get(&ride).is_some_and(|search| !search.asks.is_empty() || search.stage.yes().is_some())
+        self.searches
+            .get(&ride)
+            .is_some_and(|search| !search.asks.is_empty() || search.stage.pending_accept().is_some())
     }
 
     /// What the search for this ride waits for. Beside a car, that is only its user's consent to a dearer one.

@@ -1,14 +1,14 @@
-//! The stages of a search: seeking, holding a yes, agreed. A ride that falls through leads back to the first.
+//! The stages of a search: seeking, holding a pending ACCEPT, agreed. A ride that falls through leads back to the first.
 
 use hailmesh_types::PublicKey;
 
-use super::asked::WaitingAccept;
+use super::asked::PendingAccept;
 
 pub(super) enum Stage {
-    /// No driver has said yes.
+    /// No driver has accepted.
     Seeking,
-    /// A driver has said yes, and the planner waits whether a better one does (P5.15).
-    HoldingYes(Box<WaitingAccept>),
+    /// A driver has accepted, and the planner waits whether a better one does (P5.15).
+    HoldingAccept(Box<PendingAccept>),
     /// The rider is bound. It asks no other driver, except for one that is nearer (P7.24).
     Agreed {
         /// The car that the rider has first left for a nearer one, while it may need that car back.
@@ -21,21 +21,21 @@ impl Stage {
         matches!(self, Self::Agreed { .. })
     }
 
-    pub(super) fn yes(&self) -> Option<&WaitingAccept> {
-        if let Self::HoldingYes(yes) = self { Some(yes) } else { None }
+    pub(super) fn pending_accept(&self) -> Option<&PendingAccept> {
+        if let Self::HoldingAccept(pending) = self { Some(pending) } else { None }
     }
 
-    /// Holds a yes, and returns the one that was held before.
-    pub(super) fn hold_yes(&mut self, yes: WaitingAccept) -> Option<WaitingAccept> {
-        let before = self.take_yes();
-        *self = Self::HoldingYes(Box::new(yes));
+    /// Holds a pending ACCEPT, and returns the one that was held before.
+    pub(super) fn hold_accept(&mut self, pending: PendingAccept) -> Option<PendingAccept> {
+        let before = self.take_pending_accept();
+        *self = Self::HoldingAccept(Box::new(pending));
         before
     }
 
-    /// Returns the yes that is held, and seeks again. Other stages stay.
-    pub(super) fn take_yes(&mut self) -> Option<WaitingAccept> {
+    /// Returns the pending ACCEPT, and seeks again. Other stages stay.
+    pub(super) fn take_pending_accept(&mut self) -> Option<PendingAccept> {
         match std::mem::replace(self, Self::Seeking) {
-            Self::HoldingYes(yes) => Some(*yes),
+            Self::HoldingAccept(pending) => Some(*pending),
             other => {
                 *self = other;
                 None
@@ -43,7 +43,7 @@ impl Stage {
         }
     }
 
-    /// The rider has confirmed a yes: its first, or that of a nearer car.
+    /// The rider has confirmed an ACCEPT: its first, or that of a nearer car.
     pub(super) fn agree(&mut self) {
         *self = Self::Agreed { left_car: self.left_car() };
     }
@@ -73,7 +73,7 @@ mod tests {
         stage.change_car(Some(first), second);
         stage.agree();
         stage.change_car(Some(second), third);
-        assert!(stage.take_yes().is_none());
+        assert!(stage.take_pending_accept().is_none());
         assert_eq!(stage.left_car(), Some(first));
         stage.change_car(None, first);
         assert!(stage.is_agreed() && stage.left_car().is_none());

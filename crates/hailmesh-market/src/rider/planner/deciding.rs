@@ -1,7 +1,7 @@
-//! Drivers who decide by hand (P5.8, P5.15): how many phones ring at once, and how long a yes waits for a better one.
+//! Drivers who decide by hand (P5.8, P5.15): how many phones ring at once, and how long an ACCEPT waits for a better one.
 //!
-//! Most people answer within seconds, and most say yes. So the rider begins with the best driver and asks more only as
-//! time passes. A yes binds its driver, so the rider keeps it waiting only briefly, and only for a better car.
+//! Most people answer within seconds, and most accept. So the rider begins with the best driver and asks more only as
+//! time passes. An ACCEPT binds its driver, so the rider keeps it waiting only briefly, and only for a better car.
 
 use hailmesh_types::{Duration, Timestamp};
 
@@ -13,15 +13,15 @@ use crate::rider::search::Search;
 
 /// The time in which a driver who looks at the phone answers. After it the rider asks [`DECIDING_MAX`] drivers.
 pub(in crate::rider) const ANSWER_TIME: Duration = Duration::from_secs(8);
-/// How long after [`ANSWER_TIME`] the rider still waits for a better car. Then it takes the next yes.
+/// How long after [`ANSWER_TIME`] the rider still waits for a better car. Then it takes the next ACCEPT.
 const WIDENED_CHOICE_TIME: Duration = Duration::from_secs(3);
 /// The maximum number of drivers who decide at once, until several have declined.
 const DECIDING_MAX: usize = 4;
 /// How many REQUESTs can wait behind those of other riders, before they count against K.
 pub(in crate::rider) const QUEUED_MAX: usize = 12;
-/// A car that is better by this much is asked at once, and is worth keeping a yes waiting. Closer cars are equal.
+/// A car that is better by this much is asked at once, and is worth keeping an ACCEPT waiting. Closer cars are equal.
 const BETTER_BY_MIN: Duration = Duration::from_secs(15);
-/// A car that is better by this much is still asked after another one has said yes.
+/// A car that is better by this much is still asked after another one has accepted.
 pub(in crate::rider) const FAR_BETTER_BY_MIN: Duration = Duration::from_secs(120);
 /// Such a car's link may be the slowest, whatever the rider's is: three round trips of a second, and a margin.
 pub(in crate::rider) const SLOWEST_ANSWER_TIME: Duration = Duration::from_millis(3_500);
@@ -35,22 +35,22 @@ fn is_far_better(cost: u64, than: u64) -> bool {
 }
 
 impl<'a> Planner<'_, 'a> {
-    /// A search with a yes in hand asks only a far better car, and confirms once no better one may still say yes.
-    pub(super) fn weigh_yes(&mut self) -> Result<(), Pause> {
+    /// A search with a pending ACCEPT asks only a far better car, and confirms once no better one may still accept.
+    pub(super) fn weigh_pending_accept(&mut self) -> Result<(), Pause> {
         let Self { search, now, .. } = *self;
-        let Some(yes) = search.stage.yes() else { return Ok(()) };
-        if let Some(car) = self.far_better_car(&yes.asked).filter(|_| now < yes.until) {
+        let Some(pending) = search.stage.pending_accept() else { return Ok(()) };
+        if let Some(car) = self.far_better_car(&pending.asked).filter(|_| now < pending.until) {
             if self.fit_window().is_ok() {
                 self.ask(Question::Request { limit: None }, car);
             }
-            return Err(Pause { until: Some(yes.until.min(now + DECISION_PERIOD)) });
+            return Err(Pause { until: Some(pending.until.min(now + DECISION_PERIOD)) });
         }
-        let until = search.awaits_better(&yes.asked, now).filter(|_| now < yes.until);
+        let until = search.awaits_better(&pending.asked, now).filter(|_| now < pending.until);
         self.confirms = until.is_none();
-        Err(Pause { until: until.map(|until| until.min(yes.until)) })
+        Err(Pause { until: until.map(|until| until.min(pending.until)) })
     }
 
-    /// After a gap in the signal, a yes may answer a REQUEST of last resort. Where a crowd competes, any yes is good.
+    /// After a gap in the signal, an ACCEPT may answer a REQUEST of last resort. Where a crowd competes, any ACCEPT is good.
     fn far_better_car(&self, than: &Asked) -> Option<&'a Ranked> {
         let Self { search, cars, link, now, .. } = *self;
         let is_in_crowd = link.is_congested() && search.has_met_busy_car;
@@ -114,7 +114,7 @@ impl Search {
         self.deciding(now).all(is_equal) && count < 2
     }
 
-    /// Until when a better car than this one may still say yes.
+    /// Until when a better car than this one may still accept.
     fn awaits_better(&self, than: &Asked, now: Timestamp) -> Option<Timestamp> {
         // Where cars stay silent, one that has said nothing yet is unlikely to exist. But lost messages look the
         // same, so a far better car keeps its usual time.

@@ -28,7 +28,7 @@ const LOOK_INTERVAL_MAX: Duration = Duration::from_secs(5);
 /// What a search does now.
 pub(super) struct Plan<'a> {
     pub(super) questions: Vec<(Question, &'a Ranked)>,
-    /// Whether the rider confirms the yes that waits.
+    /// Whether the rider confirms the pending ACCEPT.
     pub(super) confirms: bool,
     /// Whether a REQUEST waits for room in the window.
     pub(super) lacks_room: bool,
@@ -94,7 +94,7 @@ pub(super) fn plan<'a>(
 impl<'a> Planner<'_, 'a> {
     fn run_stages(&mut self) -> Result<Pause, Pause> {
         self.change_car()?;
-        self.weigh_yes()?;
+        self.weigh_pending_accept()?;
         self.dial_ahead();
         let drives_due = self.learn_drives();
         self.awaits_drives = drives_due.is_some();

@@ -33,7 +33,8 @@ impl Planner<'_, '_> {
         if self.cars.is_early {
             return Some(WaitsFor::LookingAround);
         }
-        (self.awaits_drives || self.search.stage.yes().is_some()).then_some(WaitsFor::ComparingCars)
+        (self.awaits_drives || self.search.stage.pending_accept().is_some())
+            .then_some(WaitsFor::ComparingCars)
     }
 
     fn awaited_turn(&self) -> Option<WaitsFor> {

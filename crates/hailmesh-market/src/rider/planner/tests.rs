@@ -12,7 +12,7 @@ use crate::book::BookedDriver;
 use crate::config::Timers;
 use crate::order::RideOrder;
 use crate::peers::link::LinkState;
-use crate::rider::asked::{Asked, WaitingAccept};
+use crate::rider::asked::{Asked, PendingAccept};
 use crate::rider::certificates::Certificates;
 use crate::rider::stage::Stage;
 use crate::rider::wait::Wait;
@@ -173,7 +173,7 @@ impl Case {
         self
     }
 
-    fn with_yes(self, car: Ranked) -> Self {
+    fn with_pending_accept(self, car: Ranked) -> Self {
         let asked = asked(car, 1_000);
         let accept = Accept {
             to: self.search.key,
@@ -192,8 +192,8 @@ impl Case {
             vehicle_commit: Hash::from_bytes([0; 32]),
             ext: Extensions::NONE,
         };
-        let yes = WaitingAccept { asked, accept: signed(1, accept), until: now() + seconds(5) };
-        self.with(|case| _ = case.search.stage.hold_yes(yes))
+        let pending = PendingAccept { asked, accept: signed(1, accept), until: now() + seconds(5) };
+        self.with(|case| _ = case.search.stage.hold_accept(pending))
     }
 
     fn plan(&self) -> Plan<'_> {
@@ -253,16 +253,16 @@ fn a_search_without_a_car() {
 }
 
 #[test]
-fn a_search_with_a_yes() {
-    let far_better = || Case::of([car(2, Auto)]).with_yes(car(9, Auto));
+fn a_search_with_a_pending_accept() {
+    let far_better = || Case::of([car(2, Auto)]).with_pending_accept(car(9, Auto));
     #[rustfmt::skip]
     let table = [
-        ("confirms the best car", Case::of([car(5, Auto)]).with_yes(car(2, Auto)), vec![], true),
-        ("asks no car that is a little better", Case::of([car(1, Auto)]).with_yes(car(2, Auto)), vec![], true),
-        ("waits for a better driver", Case::of([]).asking(asked(car(1, Ask), 2_000)).with_yes(car(2, Ask)), vec![], false),
+        ("confirms the best car", Case::of([car(5, Auto)]).with_pending_accept(car(2, Auto)), vec![], true),
+        ("asks no car that is a little better", Case::of([car(1, Auto)]).with_pending_accept(car(2, Auto)), vec![], true),
+        ("waits for a better driver", Case::of([]).asking(asked(car(1, Ask), 2_000)).with_pending_accept(car(2, Ask)), vec![], false),
         ("asks a far better car", far_better(), vec![(REQUEST, 2)], false),
         ("waits for the window to ask it", far_better().with(|it| it.link.room = 0), vec![], false),
-        ("confirms when the hold runs out", far_better().with(|case| if let Stage::HoldingYes(yes) = &mut case.search.stage { yes.until = now() }), vec![], true),
+        ("confirms when the hold runs out", far_better().with(|case| if let Stage::HoldingAccept(pending) = &mut case.search.stage { pending.until = now() }), vec![], true),
     ];
     for (name, case, questions, confirms) in table {
         assert_eq!((case.steps().0, case.plan().confirms), (questions, confirms), "{name}");

@@ -66,7 +66,7 @@
 //!
 //! Four words have one meaning each in private names. A node *asks* another node, never its user. It has *heard* what
 //! has come from another node; its own statements are *delivered*. A *told* figure is one that a node states to another.
-//! A *look* is one pass of a rider's search over the market.
+//! An *evaluation* is one pass of a rider's search over the market.
 //!
 //! Clause numbers such as `P6.4` refer to `docs/protocol.md` and `docs/tactics.md`.
 #![forbid(unsafe_code)]

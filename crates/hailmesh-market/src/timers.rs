@@ -25,7 +25,7 @@ pub enum Timer {
     Share,
     /// A REQUEST was not answered in time (P7.4).
     Ask(StatementId),
-    /// The rider looks at the market again.
+    /// The rider evaluates the market again.
     Decide,
     /// The rider publishes its offer (P5.13).
     OpenAfter,
@@ -150,7 +150,7 @@ impl Timers {
         }
     }
 
-    /// Makes the search for a ride look at the market by this time. Each look sets the time of the next.
+    /// Makes the search for a ride evaluate the market by this time. Each evaluation sets the time of the next.
     pub(crate) fn wake_search(&mut self, ride: RideId, at: Timestamp) {
         self.set_by(Timer::Decide.of(ride), at);
     }

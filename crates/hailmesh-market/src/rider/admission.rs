@@ -6,7 +6,7 @@ use hailmesh_types::{Duration, Money, PublicKey, Role, Timestamp};
 use hailmesh_wire::DriverOffer;
 use itertools::Itertools as _;
 
-use super::choice::{Look, Ranked, Survey, drive_to_ask_max, longest_drive};
+use super::choice::{Evaluation, Ranked, Survey, drive_to_ask_max, longest_drive};
 use super::conduct::{Neighbourhood, neighbourhood};
 use super::drives::Drives;
 use crate::book::BookedDriver;
@@ -34,7 +34,7 @@ const BUSY_CAR_DELAY_DIVISOR: u32 = 4;
 /// Cars, each with its shortest and its expected drive.
 type Found = Vec<(Candidate<DriverOffer>, [Duration; 2])>;
 
-impl Look<'_> {
+impl Evaluation<'_> {
     /// The admitted cars. While there is none, the rider asks for less.
     pub(super) fn admit(&self) -> Survey {
         let want = self.want();

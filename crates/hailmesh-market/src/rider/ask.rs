@@ -311,7 +311,7 @@ impl Rider {
         let pause = pause.max(Duration::between(now, asked.request.body().issued + ASK_INTERVAL_MIN));
         let over = is_over.then(|| asked.offer.offer.body().seq);
         search.refuse(now, driver, why, pause, over);
-        // In a shortage most queued REQUESTs end so. They have held back no other car, so no new look is needed.
+        // In a shortage most queued REQUESTs end so. They have held back no other car, so no new evaluation is needed.
         if asked.is_queued
             && is_over
             && !search.stage.is_agreed()
@@ -455,8 +455,8 @@ impl Rider {
         }
         self.admit_attached_offer(shared, from);
         let Some(search) = self.searches.get(&ride) else { return };
-        // An inviting driver is ranked like any other, so a street of them costs one look at the book.
-        let soonest = search.looked.map_or(now, |looked| looked + DECISION_PERIOD);
+        // An inviting driver is ranked like any other, so a street of them costs one evaluation of the book.
+        let soonest = search.evaluated_at.map_or(now, |evaluated_at| evaluated_at + DECISION_PERIOD);
         shared.context.wake_search(ride, soonest.max(now));
     }
 }

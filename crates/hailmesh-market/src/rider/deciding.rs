@@ -48,7 +48,7 @@ impl Rider {
         let until = shared.context.now()
             + hold.half().min(hold.saturating_sub(shared.peers.round_trips(2, &shared.context)));
         let worse = search.stage.hold_accept(PendingAccept { asked, accept: accept.clone(), until });
-        self.look(shared, ride, to);
+        self.evaluate(shared, ride, to);
         to.nothing();
         if let Some(worse) = worse {
             self.take_accept(&mut shared.market_mut(), &mut Responder::none(), None, &worse.accept);

@@ -18,7 +18,7 @@ use crate::ride::RidesView;
 
 /// A rider waits for no further peers if a car may be as near as this.
 pub(super) const CLOSE_DRIVE_MAX: Duration = Duration::from_secs(30);
-/// Answers that come within this time share one look at the book.
+/// Answers that come within this time share one evaluation of the book.
 pub(super) const ANSWER_BATCH_TIME: Duration = Duration::from_millis(50);
 /// Maximum number of probes without an answer, and of cars that are probed for one pickup.
 const OPEN_PROBES_MAX: usize = 16;
@@ -48,7 +48,7 @@ pub(super) struct Drives {
     pickup: Private<GeoPoint>,
     pickup_cell: Cell,
     since: Timestamp,
-    /// The shortest drive that any car in a cell can have. The geometry of cells is too slow for each look.
+    /// The shortest drive that any car in a cell can have. The geometry of cells is too slow for each evaluation.
     /// A mutex, because a marketplace is `Sync`.
     floors: Mutex<BTreeMap<Cell, Duration>>,
     probes: BTreeMap<PublicKey, Probe>,

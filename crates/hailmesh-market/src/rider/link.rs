@@ -39,7 +39,7 @@ impl Rider {
         }
     }
 
-    /// An answer has come, and may have made room in the window. By a later look, the next check would have closed it.
+    /// An answer has come, and may have made room in the window. By a later evaluation, the next check would have closed it.
     pub(crate) fn on_link_measured(&self, context: &mut Context, peers: &mut Peers, offers: &mut Offers) {
         if offers.catch_up_after_gap(context, peers)
             || peers.link().is_congested(context.now()) && peers.link().room(context.now()) > 0

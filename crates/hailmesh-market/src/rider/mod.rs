@@ -1,6 +1,6 @@
 //! The rider's side: it looks for a car, agrees with one driver, and pays.
 //!
-//! * `searching`: how a search begins and ends; `look`: one look at the market; `planner`: whom to ask, and when.
+//! * `searching`: how a search begins and ends; `evaluation`: one evaluation of the market; `planner`: whom to ask, and when.
 //! * `choice`: the ranking of cars, and the limit of a fare; `admission`: which could come; `turn`: when each is asked; `shortage`: why none is.
 //! * `request`, `ask`: the REQUEST and its answers; `deciding`: which ACCEPT counts; `offer`: how drivers hear of a rider.
 //! * `drives`, `probe`: how far cars are; `conduct`, `standing`: how they have behaved, in a search and before it.
@@ -25,10 +25,10 @@ mod conduct;
 mod deciding;
 mod drives;
 mod ending;
+mod evaluation;
 mod keepalive;
 pub(crate) mod leaving;
 mod link;
-mod look;
 mod need;
 mod offer;
 mod planner;
@@ -170,7 +170,7 @@ impl Rider {
         self.searches.values().next().map(|search| search.key)
     }
 
-    /// Makes each search that needs a car look at the market now.
+    /// Makes each search that needs a car evaluate the market now.
     pub(crate) fn wake_searches(&self, context: &mut Context) {
         for ride in self.searching_rides().filter(|ride| self.is_shopping(*ride)) {
             context.wake_search(ride, context.now());

@@ -64,15 +64,15 @@ pub(super) struct Search {
     pub(super) has_resent: bool,
     /// Whether the search has repeated a question for cars that may have been lost.
     pub(super) has_repeated_question: bool,
-    /// How many other riders this rider heard at its last look.
+    /// How many other riders this rider heard at its last evaluation.
     pub(super) other_riders: usize,
     pub(super) drives: Drives,
     /// None while a fitting car is near.
     pub(super) need: Option<Need>,
-    /// What the search has waited for since its last look.
+    /// What the search has waited for since its last evaluation.
     pub(super) waits_for: WaitsFor,
-    /// When the rider last looked at the market.
-    pub(super) looked: Option<Timestamp>,
+    /// When the rider last evaluated the market.
+    pub(super) evaluated_at: Option<Timestamp>,
     /// The lowest going rate so far. Cars that are busy, or have been asked, still show what is
     /// usual.
     pub(super) rate: Option<GoingRate>,
@@ -82,9 +82,9 @@ pub(super) struct Search {
     /// How many drivers have not answered since the last one that did.
     unanswered: u32,
     pub(super) warnings: Warnings,
-    /// Since when the node had been online without a gap, at the last look.
+    /// Since when the node had been online without a gap, at the last evaluation.
     pub(super) online_since: Option<Timestamp>,
-    /// Whether the node's own link was slowed at the last look.
+    /// Whether the node's own link was slowed at the last evaluation.
     pub(super) is_link_slowed: bool,
     /// The lowest fare that a driver has proposed instead.
     pub(super) countered: Option<Money>,
@@ -177,7 +177,7 @@ impl Search {
             other_riders: 0,
             need: None,
             waits_for: WaitsFor::LookingAround,
-            looked: None,
+            evaluated_at: None,
             rate: None,
             answers: BTreeMap::new(),
             all_answered: true,

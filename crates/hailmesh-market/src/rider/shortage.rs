@@ -2,7 +2,7 @@
 
 use hailmesh_types::{Duration, Money};
 
-use super::choice::{Look, Survey};
+use super::choice::{Evaluation, Survey};
 use super::conduct::Cause;
 use super::search::{Declined, Search};
 use crate::book::BookedDriver;
@@ -30,7 +30,7 @@ impl Alternative {
     }
 }
 
-impl Look<'_> {
+impl Evaluation<'_> {
     /// What a search waits for that has no car to ask. A car that the user could have for more money also comes before
     /// those that are busy, silent or of poor standing.
     pub(super) fn shortage(&self, search: &Search, survey: &Survey) -> Option<WaitsFor> {

@@ -70,7 +70,7 @@ impl Need {
 }
 
 impl Search {
-    /// Notes whether this search lacks a near car, after a look at the market. Returns whether its need has grown.
+    /// Notes whether this search lacks a near car, after an evaluation of the market. Returns whether its need has grown.
     pub(super) fn note_need(&mut self, context: &Context, survey: &Survey) -> bool {
         let now = context.now();
         let request = &self.order;

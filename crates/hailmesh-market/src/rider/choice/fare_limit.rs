@@ -7,7 +7,7 @@
 use hailmesh_types::{Class, Duration, Money, Tariff, Timestamp};
 use itertools::Itertools as _;
 
-use super::{Look, Ranked};
+use super::{Evaluation, Ranked};
 use crate::matching::{GoingRate, fare_as_time};
 use crate::ride::Agreement;
 use crate::rider::leaving::ReplaceableCar;
@@ -15,12 +15,12 @@ use crate::rider::search::Search;
 
 /// How long a rider remembers what cars asked.
 const TARIFF_TTL: Duration = Duration::from_secs(3_600);
-/// Maximum number of looks whose tariffs are remembered. The oldest ones stay, so false cars cannot displace them.
+/// Maximum number of evaluations whose tariffs are remembered. The oldest ones stay, so false cars cannot displace them.
 const SAMPLES_MAX: usize = 4;
 /// Legal tariffs change at full and half hours, of which a rider outside a co-op knows nothing.
 const PERIOD_STEP_MS: u64 = 1_800_000;
 
-/// The tariffs of the cars that a rider has seen at one look, each with its number of cars. All are kept, because the
+/// The tariffs of the cars that a rider has seen at one evaluation, each with its number of cars. All are kept, because the
 /// median for one trip need not be that for another.
 pub(in crate::rider) struct TariffSample {
     tariffs: Vec<(usize, Tariff)>,
@@ -47,7 +47,7 @@ pub(super) const fn may_have_risen(since: Timestamp, now: Timestamp) -> bool {
     since.as_millis() / PERIOD_STEP_MS < now.as_millis() / PERIOD_STEP_MS
 }
 
-impl Look<'_> {
+impl Evaluation<'_> {
     /// The lowest going rate for this trip by the tariffs that the rider remembers.
     pub(in crate::rider) fn known_rate(&self) -> Option<GoingRate> {
         let is_current =

@@ -178,8 +178,8 @@ pub(crate) fn quotes(
     (survey.ranked.iter().filter_map(quote).collect(), survey.explain)
 }
 
-/// One look at the market, for a search or a quote.
-pub(super) struct Look<'a> {
+/// One evaluation of the market, for a search or a quote.
+pub(super) struct Evaluation<'a> {
     pub(super) shared: RidesView<'a>,
     pub(super) experience: &'a Experience,
     pub(super) now: Timestamp,
@@ -201,23 +201,23 @@ pub(super) fn rank(
 ) -> Survey {
     let (dist_m, ride_time) = estimate_trip(shared.context, shared.estimator, order);
     let length = ride_length(dist_m, ride_time, shared.context.config().speed_kmh);
-    let look = Look { shared, experience, now, order, search, trip: (dist_m, ride_time), length };
-    let mut survey = look.admit();
-    look.price(&mut survey);
-    look.sort(&mut survey.ranked);
+    let evaluation = Evaluation { shared, experience, now, order, search, trip: (dist_m, ride_time), length };
+    let mut survey = evaluation.admit();
+    evaluation.price(&mut survey);
+    evaluation.sort(&mut survey.ranked);
     if let Some(search) = search {
         search.set_turns(shared.context, &mut survey);
         survey.spoil(search);
-        survey.shortage = search.is_without_car().then(|| look.shortage(search, &survey)).flatten();
+        survey.shortage = search.is_without_car().then(|| evaluation.shortage(search, &survey)).flatten();
     }
     survey
 }
 
-impl Look<'_> {
+impl Evaluation<'_> {
     /// The lowest going rate of this search since a period could last begin.
     fn rate_of_search(&self) -> Option<GoingRate> {
         let search = self.search?;
-        search.rate.filter(|_| search.looked.is_some_and(|at| !may_have_risen(at, self.now)))
+        search.rate.filter(|_| search.evaluated_at.is_some_and(|at| !may_have_risen(at, self.now)))
     }
 
     /// Finds the going rate, drops the cars that are too dear, and lets the user's rule price the others.
@@ -347,7 +347,7 @@ impl Rider {
             return;
         }
         let due = search.turn_with(shared.context, booked, drive);
-        let soonest = search.looked.map_or(now, |looked| looked + DECISION_PERIOD);
+        let soonest = search.evaluated_at.map_or(now, |evaluated_at| evaluated_at + DECISION_PERIOD);
         shared.context.wake_search(ride, due.max(soonest).max(now));
     }
 }

@@ -1,7 +1,7 @@
 //! The planner decides which of the ranked cars a search asks now (P5.8). It is given each car's turn (`turn`) and the
 //! backoffs after refusals (`conduct`).
 //!
-//! [`plan`] is pure. Each of its stages lets the search go on to the next, or pauses it. `look` sends the questions.
+//! [`plan`] is pure. Each of its stages lets the search go on to the next, or pauses it. `evaluation` sends the questions.
 
 mod change;
 mod deciding;
@@ -22,8 +22,8 @@ use crate::peers::link::LinkSnapshot;
 
 pub(super) use self::deciding::{ANSWER_TIME, FAR_BETTER_BY_MIN, QUEUED_MAX, SLOWEST_ANSWER_TIME};
 
-/// The longest time between two looks of a search without a car.
-const LOOK_INTERVAL_MAX: Duration = Duration::from_secs(5);
+/// The longest time between two evaluations of a search without a car.
+const EVALUATION_INTERVAL_MAX: Duration = Duration::from_secs(5);
 
 /// What a search does now.
 pub(super) struct Plan<'a> {
@@ -33,7 +33,7 @@ pub(super) struct Plan<'a> {
     /// Whether a REQUEST waits for room in the window.
     pub(super) lacks_room: bool,
     /// None if only news can change the plan.
-    pub(super) look_again_at: Option<Timestamp>,
+    pub(super) next_evaluation_at: Option<Timestamp>,
     pub(super) waits_for: WaitsFor,
 }
 
@@ -85,10 +85,10 @@ pub(super) fn plan<'a>(
         awaits_drives: false,
     };
     let (Ok(pause) | Err(pause)) = planner.run_stages();
-    let look_again_at = pause.until.into_iter().chain(next_turn(search, cars, now)).min();
+    let next_evaluation_at = pause.until.into_iter().chain(next_turn(search, cars, now)).min();
     let waits_for = planner.waits_for();
     let Planner { questions, confirms, lacks_room, .. } = planner;
-    Plan { questions, confirms, lacks_room, look_again_at, waits_for }
+    Plan { questions, confirms, lacks_room, next_evaluation_at, waits_for }
 }
 
 impl<'a> Planner<'_, 'a> {
@@ -119,10 +119,10 @@ impl<'a> Planner<'_, 'a> {
     }
 }
 
-/// When the next car's turn comes or a backoff ends. A search without a car also looks again without a cause.
+/// When the next car's turn comes or a backoff ends. A search without a car also evaluates the market again without a cause.
 fn next_turn(search: &Search, cars: &Survey, now: Timestamp) -> Option<Timestamp> {
     let turns = cars.ranked.iter().map(|car| car.due).filter(|due| *due > now);
     let retries = search.conducts.backoffs(now).map(|backoff| backoff.until);
-    let latest = cars.change_limit.is_none().then(|| now + LOOK_INTERVAL_MAX);
+    let latest = cars.change_limit.is_none().then(|| now + EVALUATION_INTERVAL_MAX);
     turns.chain(retries).chain(latest).min().map(|at| at.max(now + DECISION_PERIOD))
 }

@@ -200,12 +200,12 @@ impl Case {
         plan(&self.search, &self.cars, self.link, now(), 0)
     }
 
-    /// The questions with their cars, and the milliseconds to the next look.
+    /// The questions with their cars, and the milliseconds to the next evaluation.
     fn steps(&self) -> (Vec<(Question, u32)>, Option<u64>) {
         let plan = self.plan();
         let questions =
             plan.questions.iter().map(|(question, car)| (*question, car.drive.as_millis() / 60_000));
-        (questions.collect(), plan.look_again_at.map(|at| at.millis_since(now())))
+        (questions.collect(), plan.next_evaluation_at.map(|at| at.millis_since(now())))
     }
 }
 
@@ -243,10 +243,10 @@ fn a_search_without_a_car() {
         ("waits for the window", two(Auto).with(|it| it.link.room = 0), vec![], 100, SlowConnection),
         ("doubts its signal", two(Auto).with(|it| it.link.is_doubted = true), vec![], 5_000, SlowConnection),
     ];
-    for (name, case, questions, next_look_ms, waits_for) in table {
+    for (name, case, questions, next_evaluation_ms, waits_for) in table {
         assert_eq!(
             (case.steps(), case.plan().waits_for),
-            ((questions, Some(next_look_ms)), waits_for),
+            ((questions, Some(next_evaluation_ms)), waits_for),
             "{name}"
         );
     }
@@ -281,7 +281,7 @@ fn a_search_beside_an_agreed_car() {
         ("waits for its turn", beside(vec![Ranked { due: now() + seconds(8), ..car(2, Auto) }]), vec![], Some(8_000)),
         ("needs spare room", two().with(|it| it.link.spare_room = 0), vec![], Some(100)),
     ];
-    for (name, case, questions, next_look_ms) in table {
-        assert_eq!(case.steps(), (questions, next_look_ms), "{name}");
+    for (name, case, questions, next_evaluation_ms) in table {
+        assert_eq!(case.steps(), (questions, next_evaluation_ms), "{name}");
     }
 }

@@ -1,4 +1,4 @@
-//! One look of a search at the market: it ranks the cars, lets the planner decide, and carries the plan out.
+//! One evaluation of the market by a search: it ranks the cars, lets the planner decide, and carries the plan out.
 
 use hailmesh_types::{Duration, Role};
 
@@ -28,13 +28,13 @@ const CATCH_UP_MARGIN: Duration = Duration::from_secs(1);
 const CATCH_UP_TRIPS_MAX: u32 = 8;
 
 impl Rider {
-    /// Looks at the market again, and asks the cars whose turn it is.
+    /// Evaluates the market again, and asks the cars whose turn it is.
     pub(super) fn continue_search(&mut self, shared: &mut Shared, ride: RideId) {
-        self.look(shared, ride, &mut Responder::none());
+        self.evaluate(shared, ride, &mut Responder::none());
     }
 
-    /// A look whose CONFIRM, if there is one, answers `to`.
-    pub(super) fn look(&mut self, shared: &mut Shared, ride: RideId, to: &mut Responder) {
+    /// An evaluation whose CONFIRM, if there is one, answers `to`.
+    pub(super) fn evaluate(&mut self, shared: &mut Shared, ride: RideId, to: &mut Responder) {
         let now = shared.context.now();
         if let Some(search) = self.searches.get_mut(&ride) {
             search.is_link_slowed = shared.peers.link().state(now) != LinkState::Clear;
@@ -51,7 +51,7 @@ impl Rider {
         if plan.confirms {
             return self.confirm_waiting(&mut shared.market_mut(), ride, to);
         }
-        shared.context.set_or_clear_timer(Timer::Decide.of(ride), plan.look_again_at);
+        shared.context.set_or_clear_timer(Timer::Decide.of(ride), plan.next_evaluation_at);
         if plan.lacks_room && shared.peers.link().needs_measurement(now) {
             shared.peers.send_link_checks(&mut shared.context);
         }
@@ -107,7 +107,7 @@ impl Rider {
         cars.ranked.retain(|car| !ringing.contains(car.booked.key()));
         search.note_catching_up(shared.context, shared.peers, shared.offers, &mut cars);
 
-        search.looked = Some(now);
+        search.evaluated_at = Some(now);
         search.rate = cars.current_rate;
         self.experience.tariffs.note(cars.sample.take());
         search.warn_of_silence(shared.context, shared.peers);
@@ -115,7 +115,7 @@ impl Rider {
         Some(cars)
     }
 
-    /// Sends the questions of a plan. If a route or a proof of work is missing, the search looks again soon.
+    /// Sends the questions of a plan. If a route or a proof of work is missing, the search evaluates the market again soon.
     fn put_questions(
         &mut self,
         shared: &mut Shared,

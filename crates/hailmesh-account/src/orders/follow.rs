@@ -68,7 +68,7 @@ impl Orders {
                 biased;
                 () = self.closing.cancelled() => return,
                 rides = self.node.changed_rides() => changed.extend(rides),
-                at = self.pace.put_off() => look_at = look_at.min(at),
+                at = self.rate_limiter.put_off() => look_at = look_at.min(at),
                 () = sleep_until(look_at), if needs_look => {}
             }
         }
@@ -145,7 +145,9 @@ impl Orders {
                     order.change_ride(self.node.new_ride_id().await?, had_car);
                     continue;
                 }
-                Some(Step::Search(_)) if order.key.is_some() && !self.pace.take_turn() => return Ok(()),
+                Some(Step::Search(_)) if order.key.is_some() && !self.rate_limiter.take_turn() => {
+                    return Ok(());
+                }
                 Some(Step::Search(search)) => Action::Order(search),
                 Some(Step::Execute(action)) => *action,
             };

@@ -4,13 +4,13 @@
 //! the id that its ride will get.
 //!
 //! * `order`: one order; `status`: what callers see of it; `step`: what it does next; `follow`: the task that does it.
-//! * `searches`: orders that are over with their first car; `pace`: when searches begin.
+//! * `searches`: orders that are over with their first car; `rate_limiter`: when searches begin.
 //! * `feed`: what has changed; `store`, `stored`, `saved_trip`: the journal's documents; `takeover`: older files.
 
 pub(crate) mod feed;
 mod follow;
 mod order;
-mod pace;
+mod rate_limiter;
 mod saved_trip;
 mod searches;
 mod status;
@@ -33,7 +33,7 @@ use tokio_util::sync::CancellationToken;
 pub use self::feed::{FeedEntry, FeedPage};
 pub use self::order::OrderOptions;
 use self::order::{Order, digests};
-use self::pace::SearchPace;
+use self::rate_limiter::SearchRateLimiter;
 use self::saved_trip::{SavedTrip, Terms};
 pub use self::status::{OrderReason, OrderState, OrderStatus};
 use self::store::{OrderStore, decode};
@@ -58,7 +58,7 @@ pub struct Orders {
     /// Read from the journal at its first use. The lock is held for one reconciliation step.
     store: OnceCell<Arc<Mutex<OrderStore>>>,
     resumed: OnceCell<()>,
-    pace: SearchPace,
+    rate_limiter: SearchRateLimiter,
     feed_grown: Notify,
     closing: CancellationToken,
 }
@@ -100,7 +100,7 @@ impl Orders {
             home,
             store: OnceCell::new(),
             resumed: OnceCell::new(),
-            pace: SearchPace::new(),
+            rate_limiter: SearchRateLimiter::new(),
             feed_grown: Notify::new(),
             closing,
         })
@@ -384,7 +384,9 @@ impl Orders {
         order.prepare(&mut trip);
         let begun = match self.save(store).await {
             Err(error) => Err(error),
-            _ if order.key.is_some() && !order.options.is_personal && !self.pace.take_turn() => Ok(()),
+            _ if order.key.is_some() && !order.options.is_personal && !self.rate_limiter.take_turn() => {
+                Ok(())
+            }
             _ => self.node.execute(trip).await.map(drop).map_err(Error::from),
         };
         if begun.is_err() {

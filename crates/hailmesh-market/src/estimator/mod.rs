@@ -1,7 +1,7 @@
 //! A node's estimates of drives and rides: its [`TravelTime`] at their starting time. Without recorded
-//! times, its [`Pace`] corrects the drives to pickups.
+//! times, its [`EtaCorrection`] corrects the drives to pickups.
 
-mod pace;
+mod eta_correction;
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use crate::matching::{
 };
 use crate::seeded_bug::ServiceBug;
 use crate::topics::published_cell::START_RESOLUTION;
-use pace::{Pace, TownPace};
+use eta_correction::{EtaCorrection, TownEtaCorrection};
 
 /// The longest drive that is expected of a car in the fine cell of its pickup. The junctions of a cell can be far
 /// apart by road, but such a car is most likely in the pickup's street.
@@ -38,8 +38,8 @@ pub(crate) struct Estimator {
     travel: Arc<dyn TravelTime>,
     /// The mean speed without a map.
     speed_kmh: u16,
-    pace: Pace,
-    town_pace: TownPace,
+    eta_correction: EtaCorrection,
+    town_eta_correction: TownEtaCorrection,
     /// The class of a driver's own vehicle.
     class: Class,
 }
@@ -49,8 +49,8 @@ impl Estimator {
         Self {
             travel: Arc::new(StraightLine { speed_kmh }),
             speed_kmh,
-            pace: Pace::default(),
-            town_pace: TownPace::default(),
+            eta_correction: EtaCorrection::default(),
+            town_eta_correction: TownEtaCorrection::default(),
             class: Class::STANDARD,
         }
     }
@@ -62,7 +62,7 @@ impl Estimator {
     /// Uses another map, and forgets the pace that this node has learned by the last one.
     pub(crate) fn set_travel(&mut self, travel: Arc<dyn TravelTime>) {
         self.travel = travel;
-        self.pace = Pace::default();
+        self.eta_correction = EtaCorrection::default();
     }
 
     pub(crate) const fn class(&self) -> Class {
@@ -109,7 +109,7 @@ impl Estimator {
         }
         // The longest drive stands for all that are too long.
         if time < DRIVE_MAX && self.travel.learns() {
-            self.pace.correct(&self.town_pace, context.now(), time).min(DRIVE_MAX)
+            self.eta_correction.correct(&self.town_eta_correction, context.now(), time).min(DRIVE_MAX)
         } else {
             time
         }
@@ -275,17 +275,17 @@ impl Estimator {
         if self.travel.learns()
             && let Some((_, expected)) = self.travel.ride(from, to, class)
         {
-            self.pace.learn(boarded, expected, on_board.saturating_sub(STANDING_TIME));
+            self.eta_correction.learn(boarded, expected, on_board.saturating_sub(STANDING_TIME));
         }
     }
 
     /// P14.10: the pace for this driver's offers.
     pub(crate) fn pace_to_tell(&self, context: &Context) -> Option<Duration> {
-        self.pace.to_tell(context.now())
+        self.eta_correction.to_tell(context.now())
     }
 
     pub(crate) fn knows_town_pace(&self) -> bool {
-        self.town_pace.is_known()
+        self.town_eta_correction.is_known()
     }
 
     /// P14.10: learns from the offer of a driver that a rider would ask.
@@ -293,7 +293,7 @@ impl Estimator {
         if let Some(pace) = TimeExtension::Pace.read(&driver.offer.body().ext)
             && (context.config().issuers.is_empty() || driver.level >= context.config().driver_level)
         {
-            self.town_pace.note(driver.key(), pace);
+            self.town_eta_correction.note(driver.key(), pace);
         }
     }
 }

@@ -11,13 +11,13 @@ const SEARCH_INTERVAL: Duration = Duration::from_millis(500);
 /// How many further searches may begin together with one.
 const BURST_SEARCHES: u32 = 3;
 
-pub(super) struct SearchPace {
+pub(super) struct SearchRateLimiter {
     /// When all searches so far would have begun without a burst.
     next_at: Mutex<Instant>,
     refused: Notify,
 }
 
-impl SearchPace {
+impl SearchRateLimiter {
     pub(super) fn new() -> Self {
         Self { next_at: Mutex::new(Instant::now()), refused: Notify::new() }
     }

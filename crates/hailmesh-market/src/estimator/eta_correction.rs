@@ -30,17 +30,17 @@ const DRIVERS_MAX: usize = 15;
 
 /// For each hour of the day in UTC, weighted sums of the seconds that rides were expected to take, and took.
 #[derive(Debug, Default)]
-pub(crate) struct Pace(Option<Box<[(f64, f64); HOURS_PER_DAY]>>);
+pub(crate) struct EtaCorrection(Option<Box<[(f64, f64); HOURS_PER_DAY]>>);
 
 /// What other drivers have told of their pace.
 #[derive(Debug, Default)]
-pub(crate) struct TownPace {
+pub(crate) struct TownEtaCorrection {
     /// The start of each one's key, and its pace.
     told: Vec<([u8; 4], Duration)>,
     median: Option<Duration>,
 }
 
-impl TownPace {
+impl TownEtaCorrection {
     pub(crate) fn note(&mut self, driver: &PublicKey, pace: Duration) {
         let [a, b, c, d, ..] = *driver.as_bytes();
         let entry = ([a, b, c, d], pace);
@@ -65,7 +65,7 @@ fn hour(at: Timestamp) -> usize {
     usize::try_from(at.as_millis() / 3_600_000 % 24).unwrap_or_default()
 }
 
-impl Pace {
+impl EtaCorrection {
     /// Takes a ride that began at a time.
     pub(crate) fn learn(&mut self, at: Timestamp, expected: Duration, took: Duration) {
         let [expected_s, took_s] = [expected, took].map(|time| f64::from(time.as_millis()) / 1_000.0);
@@ -93,7 +93,7 @@ impl Pace {
     }
 
     /// A time of the map, corrected for a time of day by this node's rides and those of other drivers.
-    pub(crate) fn correct(&self, town: &TownPace, at: Timestamp, time: Duration) -> Duration {
+    pub(crate) fn correct(&self, town: &TownEtaCorrection, at: Timestamp, time: Duration) -> Duration {
         let bounded = |factor: f64| factor.clamp(FACTOR_RANGE.0, FACTOR_RANGE.1);
         let (expected_s, took_s) = self.0.as_ref().map_or((0.0, 0.0), |sums| sums[hour(at)]);
         let prior =
@@ -123,20 +123,24 @@ mod tests {
 
     #[test]
     fn a_slow_hour_counts_most_for_itself_and_at_most_twice() {
-        let mut pace = Pace::default();
-        (0..3).for_each(|_| pace.learn(at(23), RIDE_TIME, Duration::from_secs(900)));
-        let times = [23, 24, 12].map(|hour| pace.correct(&TownPace::default(), at(hour), RIDE_TIME));
+        let mut correction = EtaCorrection::default();
+        (0..3).for_each(|_| correction.learn(at(23), RIDE_TIME, Duration::from_secs(900)));
+        let times =
+            [23, 24, 12].map(|hour| correction.correct(&TownEtaCorrection::default(), at(hour), RIDE_TIME));
         assert!(times[0] > times[1] && times[1] > times[2] && times[2] > RIDE_TIME, "{times:?}");
-        (0..100).for_each(|_| pace.learn(at(23), RIDE_TIME, Duration::from_secs(1_700)));
-        assert_eq!(pace.correct(&TownPace::default(), at(47), RIDE_TIME), Duration::from_secs(1_200));
+        (0..100).for_each(|_| correction.learn(at(23), RIDE_TIME, Duration::from_secs(1_700)));
+        assert_eq!(
+            correction.correct(&TownEtaCorrection::default(), at(47), RIDE_TIME),
+            Duration::from_secs(1_200)
+        );
     }
 
     #[test]
     fn a_trial_or_a_forgotten_ride_teaches_nothing() {
-        let mut pace = Pace::default();
-        pace.learn(at(8), RIDE_TIME, Duration::from_secs(5));
-        pace.learn(at(8), RIDE_TIME, Duration::from_secs(7_200));
-        pace.learn(at(8), Duration::from_secs(30), Duration::from_secs(80));
-        assert_eq!(pace.correct(&TownPace::default(), at(8), RIDE_TIME), RIDE_TIME);
+        let mut correction = EtaCorrection::default();
+        correction.learn(at(8), RIDE_TIME, Duration::from_secs(5));
+        correction.learn(at(8), RIDE_TIME, Duration::from_secs(7_200));
+        correction.learn(at(8), Duration::from_secs(30), Duration::from_secs(80));
+        assert_eq!(correction.correct(&TownEtaCorrection::default(), at(8), RIDE_TIME), RIDE_TIME);
     }
 }

@@ -23,7 +23,7 @@ use crate::activity::ObservedNoise;
 use crate::address::web::BridgeTarget;
 use crate::nat::circuits::Circuits;
 use crate::nat::relays::{CIRCUIT_BYTES_MAX, CIRCUIT_DURATION_MAX};
-use crate::service::{Handle, Order};
+use crate::service::{Handle, ServiceCommand};
 
 /// Maximum number of connections that wait for the swarm.
 const WAITING_MAX: usize = 256;
@@ -149,7 +149,8 @@ impl Handle {
     /// A stream to the node by the first way that works.
     async fn find(&self, target: BridgeTarget) -> io::Result<Way> {
         let (peer, (tcp, found)) = (target.peer, oneshot::channel());
-        let circuits = self.ask(|circuits| Order::Locate { target, circuits, tcp }).await.unwrap_or_default();
+        let circuits =
+            self.ask(|circuits| ServiceCommand::Locate { target, circuits, tcp }).await.unwrap_or_default();
         let direct = async { greet(found.await.map_err(io::Error::other)?).await };
         let mut ways: Vec<BoxFuture<'_, io::Result<Way>>> = vec![direct.boxed()];
         for addr in circuits {
@@ -166,7 +167,7 @@ impl Handle {
     /// The WebSockets of up to `most` connected relays, each with its peer. A relay that the user has not named
     /// counts only if its socket is on the machine that it connects from, so it cannot aim browsers at others.
     pub async fn web_relays(&self, most: usize) -> Vec<Multiaddr> {
-        let relays = self.ask(Order::WebRelays).await.unwrap_or_default();
+        let relays = self.ask(ServiceCommand::WebRelays).await.unwrap_or_default();
         let checks = relays.into_iter().take(most).map(async |(socket, doubted)| match doubted {
             Some(ip) => names::resolve(&socket).await.contains(&ip).then_some(socket),
             None => Some(socket),

@@ -7,7 +7,7 @@ use hailmesh_types::PeerKey;
 use libp2p::Multiaddr;
 use tokio::sync::{Semaphore, mpsc, watch};
 
-use super::{Events, Handle, Order, OwnAddresses};
+use super::{Events, Handle, OwnAddresses, ServiceCommand};
 use crate::config::Config;
 use crate::event::{Command, Event, PeerInfo};
 use crate::metrics::Metrics;
@@ -15,7 +15,7 @@ use crate::metrics::Metrics;
 /// The commands of a node.
 #[derive(Debug)]
 pub struct Commands {
-    orders: mpsc::Receiver<Order>,
+    commands: mpsc::Receiver<ServiceCommand>,
     reporter: Reporter,
     _addresses: watch::Sender<OwnAddresses>,
 }
@@ -30,15 +30,15 @@ pub struct Reporter {
 /// The node's ends of the channels, and the simulation's.
 #[must_use]
 pub fn open(config: &Config, local: PeerKey) -> ((Handle, Events), (Commands, Reporter)) {
-    let (orders, inbox) = mpsc::channel(config.limits.commands);
+    let (commands, inbox) = mpsc::channel(config.limits.commands);
     // A simulation cannot wait for the node, which reads all reports before simulated time goes on.
     let (reports, events) = mpsc::channel(Semaphore::MAX_PERMITS);
     let (_addresses, reach) = watch::channel(OwnAddresses::default());
-    let handle = Handle::new(local, config, orders, reach, None, &Metrics::new(None));
+    let handle = Handle::new(local, config, commands, reach, None, &Metrics::new(None));
     let reporter = Reporter { reports, peers: Arc::default() };
     (
         (handle, Events::new(events)),
-        (Commands { orders: inbox, reporter: reporter.clone(), _addresses }, reporter),
+        (Commands { commands: inbox, reporter: reporter.clone(), _addresses }, reporter),
     )
 }
 
@@ -46,15 +46,17 @@ impl Commands {
     /// The next command; none when the node has ended the service, or is gone.
     pub async fn next(&mut self) -> Option<Command> {
         loop {
-            let order = tokio::select! {
+            let command = tokio::select! {
                 biased;
-                order = self.orders.recv() => order?,
+                command = self.commands.recv() => command?,
                 () = self.reporter.reports.closed() => return None,
             };
-            match order {
-                Order::Command(command) => return Some(command),
-                Order::Shutdown(_) => return None,
-                Order::Peers(reply) => drop(reply.send(self.reporter.peers().values().cloned().collect())),
+            match command {
+                ServiceCommand::Node(command) => return Some(command),
+                ServiceCommand::Shutdown(_) => return None,
+                ServiceCommand::Peers(reply) => {
+                    drop(reply.send(self.reporter.peers().values().cloned().collect()))
+                }
                 // A question without an answer counts as an empty list.
                 _ => {}
             }

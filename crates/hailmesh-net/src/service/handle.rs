@@ -20,10 +20,10 @@ use crate::platform::Browsers;
 use crate::refusals::Refusals;
 use crate::saturation::{Limit, Saturation};
 
-/// The orders that the service accepts.
+/// The commands that the service accepts: the node's [`Command`]s, and those behind the methods of [`Handle`].
 #[derive(Debug)]
-pub(crate) enum Order {
-    Command(Command),
+pub(crate) enum ServiceCommand {
+    Node(Command),
     Peers(oneshot::Sender<Vec<PeerInfo>>),
     GoodPeers(oneshot::Sender<Vec<(PeerKey, Multiaddr)>>),
     WebRelays(oneshot::Sender<Vec<(Multiaddr, Option<IpAddr>)>>),
@@ -52,7 +52,7 @@ struct Shared {
     external: Vec<Multiaddr>,
     tell_listeners: bool,
     connections_max: u32,
-    orders: mpsc::Sender<Order>,
+    commands: mpsc::Sender<ServiceCommand>,
     reach: watch::Receiver<OwnAddresses>,
     /// None without libp2p.
     browsers: Option<Browsers>,
@@ -86,7 +86,7 @@ impl Handle {
     pub(crate) fn new(
         local: PeerKey,
         config: &Config,
-        orders: mpsc::Sender<Order>,
+        commands: mpsc::Sender<ServiceCommand>,
         reach: watch::Receiver<OwnAddresses>,
         browsers: Option<Browsers>,
         metrics: &Metrics,
@@ -98,7 +98,7 @@ impl Handle {
                 external,
                 tell_listeners,
                 connections_max: config.limits.connections,
-                orders,
+                commands,
                 reach,
                 browsers,
                 saturation: metrics.saturation.clone(),
@@ -114,33 +114,33 @@ impl Handle {
 
     /// The WebSockets of those relays, each with its peer.
     pub async fn bootstrap_sockets(&self) -> Vec<Multiaddr> {
-        let relays = self.ask(Order::WebRelays).await.unwrap_or_default();
+        let relays = self.ask(ServiceCommand::WebRelays).await.unwrap_or_default();
         relays.into_iter().filter(|(_, doubted)| doubted.is_none()).map(|(socket, _)| socket).collect()
     }
 
     /// Lets peers pass this node's addresses on, which a driver's offers make public anyway (P15.15).
     pub async fn list_as_driver(&self) {
-        let _ended = self.shared.orders.send(Order::ListAsDriver).await;
+        let _ended = self.shared.commands.send(ServiceCommand::ListAsDriver).await;
     }
 
     /// Sets whether a node without a relay connects to a driver in every cell of which it learns (P15.17).
     pub async fn seek_far_cars(&self, seeks: bool) {
-        let _ended = self.shared.orders.send(Order::SeekFarCars(seeks)).await;
+        let _ended = self.shared.commands.send(ServiceCommand::SeekFarCars(seeks)).await;
     }
 
     /// Sets what the node's rides need of its groups of relays (P15.19).
     pub async fn need_relays(&self, needs: RelayNeeds) {
-        let _ended = self.shared.orders.send(Order::NeedRelays(needs)).await;
+        let _ended = self.shared.commands.send(ServiceCommand::NeedRelays(needs)).await;
     }
 
     /// Exempts one peer, in place of an earlier one, from this relay's limits (P20.6).
     pub async fn exempt_desk(&self, desk: PeerId) {
-        let _ended = self.shared.orders.send(Order::ExemptDesk(desk)).await;
+        let _ended = self.shared.commands.send(ServiceCommand::ExemptDesk(desk)).await;
     }
 
     /// Takes reservations at bootstrap relays as a node without a port does, also at private addresses (P15.8).
     pub async fn reserve_at_bootstrap_relays(&self) {
-        let _ended = self.shared.orders.send(Order::ReserveAtBootstrapRelays).await;
+        let _ended = self.shared.commands.send(ServiceCommand::ReserveAtBootstrapRelays).await;
     }
 
     /// The limits at which the service has refused or dropped something in the last ten minutes, by their names in the
@@ -191,7 +191,7 @@ impl Handle {
     /// # Errors
     /// [`Closed`] when the service has ended.
     pub async fn send(&self, command: Command) -> Result<(), Closed> {
-        self.shared.orders.send(Order::Command(command)).await.map_err(|_| Closed)
+        self.shared.commands.send(ServiceCommand::Node(command)).await.map_err(|_| Closed)
     }
 
     /// Sends a command if the queue has room.
@@ -199,9 +199,9 @@ impl Handle {
     /// # Errors
     /// The command, when the queue is full or the service has ended.
     pub fn try_send(&self, command: Command) -> Result<(), NotTaken> {
-        self.shared.orders.try_send(Order::Command(command)).map_err(|error| match error {
-            mpsc::error::TrySendError::Full(Order::Command(command)) => NotTaken::Full(command),
-            mpsc::error::TrySendError::Closed(Order::Command(command)) => NotTaken::Closed(command),
+        self.shared.commands.try_send(ServiceCommand::Node(command)).map_err(|error| match error {
+            mpsc::error::TrySendError::Full(ServiceCommand::Node(command)) => NotTaken::Full(command),
+            mpsc::error::TrySendError::Closed(ServiceCommand::Node(command)) => NotTaken::Closed(command),
             _ => unreachable!("a command was sent"),
         })
     }
@@ -266,24 +266,27 @@ impl Handle {
 
     /// The connected peers, in order of their keys; none when the service has ended.
     pub async fn peers(&self) -> Vec<PeerInfo> {
-        self.ask(Order::Peers).await.unwrap_or_default()
+        self.ask(ServiceCommand::Peers).await.unwrap_or_default()
     }
 
     /// Peers and addresses for [`crate::Config::remembered`] of the next run, the best
     /// first, several addresses of one peer in a row; at most 3,000.
     pub async fn good_peers(&self) -> Vec<(PeerKey, Multiaddr)> {
-        self.ask(Order::GoodPeers).await.unwrap_or_default()
+        self.ask(ServiceCommand::GoodPeers).await.unwrap_or_default()
     }
 
     /// Closes all connections and ends the service, which takes less than a second.
     pub async fn shutdown(&self) {
-        let _ended = self.ask(Order::Shutdown).await;
+        let _ended = self.ask(ServiceCommand::Shutdown).await;
     }
 
-    pub(crate) async fn ask<T>(&self, order: impl FnOnce(oneshot::Sender<T>) -> Order) -> Option<T> {
+    pub(crate) async fn ask<T>(
+        &self,
+        command: impl FnOnce(oneshot::Sender<T>) -> ServiceCommand,
+    ) -> Option<T> {
         let (reply, answer) = oneshot::channel();
-        self.shared.orders.send(order(reply)).await.ok()?;
-        hailmesh_rt::reply(&self.shared.orders, answer).await
+        self.shared.commands.send(command(reply)).await.ok()?;
+        hailmesh_rt::reply(&self.shared.commands, answer).await
     }
 }
 

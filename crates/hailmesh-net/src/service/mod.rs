@@ -59,11 +59,11 @@ use crate::nat::relays::Reservations;
 use crate::platform::{UserNames, WEB_ONLY, listenable};
 use crate::saturation::Limit;
 use behaviour::Behaviour;
-pub(crate) use handle::Order;
+pub(crate) use handle::ServiceCommand;
 pub use handle::{Closed, Events, Handle, NotTaken};
 
-/// Maximum number of orders in one turn of the loop.
-const ORDERS_PER_TURN: usize = 64;
+/// Maximum number of commands in one turn of the loop.
+const COMMANDS_PER_TURN: usize = 64;
 /// How long an unspecified address may take to find its interfaces.
 const LISTEN_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long the other listeners may take after the first: the machine may lack a family.
@@ -76,7 +76,7 @@ const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
 #[derive(Debug)]
 pub struct Service;
 
-/// A running service: how to order something, what happens, and the task itself.
+/// A running service: how to command it, what happens, and the task itself.
 pub type Started = (Handle, Events, JoinHandle<()>);
 
 impl Service {
@@ -120,10 +120,10 @@ impl Service {
         let local_peer = *swarm.local_peer_id();
         let local =
             peer_key(&local_peer).ok_or_else(|| Error::Build("not an Ed25519 identity".to_owned()))?;
-        let (orders, inbox) = mpsc::channel(config.limits.commands);
+        let (commands, inbox) = mpsc::channel(config.limits.commands);
         let (outbox, events) = mpsc::channel(config.limits.events);
         let (reach, reached) = watch::channel(OwnAddresses::default());
-        let handle = Handle::new(local, &config, orders, reached, Some(browsers), &metrics);
+        let handle = Handle::new(local, &config, commands, reached, Some(browsers), &metrics);
         let now = Instant::now();
         let memory = config.listen.iter().any(|addr| address::carrier(addr) == Some(TransportKind::Memory));
         let mut running = EventLoop {
@@ -317,9 +317,9 @@ impl EventLoop {
         Ok(())
     }
 
-    async fn run(mut self, mut inbox: mpsc::Receiver<Order>) {
+    async fn run(mut self, mut inbox: mpsc::Receiver<ServiceCommand>) {
         let outbox = self.outbox.clone();
-        let mut orders = Vec::with_capacity(ORDERS_PER_TURN);
+        let mut commands = Vec::with_capacity(COMMANDS_PER_TURN);
         let alarm = sleep_until(self.next_tick);
         tokio::pin!(alarm);
         loop {
@@ -330,13 +330,13 @@ impl EventLoop {
             }
             let reading = self.backlog.len() <= self.config.limits.events;
             tokio::select! {
-                count = inbox.recv_many(&mut orders, ORDERS_PER_TURN) => {
+                count = inbox.recv_many(&mut commands, COMMANDS_PER_TURN) => {
                     if count == 0 {
                         break self.close().await;
                     }
                     let mut ended = None;
-                    for order in orders.drain(..) {
-                        if let Some(reply) = self.on_order(order) {
+                    for command in commands.drain(..) {
+                        if let Some(reply) = self.on_service_command(command) {
                             ended = Some(reply);
                         }
                     }
@@ -398,41 +398,41 @@ impl EventLoop {
         }
     }
 
-    /// Carries out an order. For a shutdown it returns the channel that signals the end.
-    fn on_order(&mut self, order: Order) -> Option<oneshot::Sender<()>> {
-        match order {
-            Order::Command(command) => self.on_command(command),
-            Order::Peers(reply) => {
+    /// Carries out a command. For a shutdown it returns the channel that signals the end.
+    fn on_service_command(&mut self, command: ServiceCommand) -> Option<oneshot::Sender<()>> {
+        match command {
+            ServiceCommand::Node(command) => self.on_command(command),
+            ServiceCommand::Peers(reply) => {
                 let _gone = reply.send(self.peer_infos());
             }
-            Order::GoodPeers(reply) => {
+            ServiceCommand::GoodPeers(reply) => {
                 let _gone = reply.send(self.discovery.good_peers());
             }
-            Order::WebRelays(reply) => {
+            ServiceCommand::WebRelays(reply) => {
                 let _gone = reply.send(self.web_relays());
             }
-            Order::Locate { target, circuits, tcp } => {
+            ServiceCommand::Locate { target, circuits, tcp } => {
                 let _gone = circuits.send(self.locate(&target, tcp));
             }
-            Order::ListAsDriver => {
+            ServiceCommand::ListAsDriver => {
                 self.search.is_driver = true;
                 self.search.wake();
             }
-            Order::SeekFarCars(seeks) => {
+            ServiceCommand::SeekFarCars(seeks) => {
                 self.search.lacks_car_since = seeks.then(Instant::now);
                 self.search.wake();
             }
-            Order::NeedRelays(needs) => {
+            ServiceCommand::NeedRelays(needs) => {
                 self.relay_needs = needs;
                 self.choose_relays(Instant::now());
                 self.look_for_peers(Instant::now());
             }
-            Order::ExemptDesk(desk) => self.served.lock().desk = Some(desk),
-            Order::ReserveAtBootstrapRelays => {
+            ServiceCommand::ExemptDesk(desk) => self.served.lock().desk = Some(desk),
+            ServiceCommand::ReserveAtBootstrapRelays => {
                 self.reserves_at_bootstrap = true;
                 self.look_for_relays(Instant::now());
             }
-            Order::Shutdown(reply) => return Some(reply),
+            ServiceCommand::Shutdown(reply) => return Some(reply),
         }
         None
     }

@@ -186,7 +186,7 @@ async fn a_low_application_score_blocks_a_peer() {
     line(&mut nodes).await;
     let [abuser, node] = &mut nodes;
     node.send(Command::SetScore { peer: abuser.handle.local_peer(), score: -2_000.0 }).await;
-    // Orders are processed in order, so the answer comes after the score was set.
+    // Commands are processed in order, so the answer comes after the score was set.
     let score = node.handle.peers().await[0].score;
     assert!(score < -1_000.0, "{score}");
     publish(abuser, b"unheard").await;

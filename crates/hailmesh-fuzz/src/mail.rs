@@ -5,7 +5,7 @@ use hailmesh_market::Origin;
 use hailmesh_market::mail::MailStore;
 use hailmesh_market::tables::HashKey;
 use hailmesh_types::{AgreementId, PeerKey, Role, Timestamp};
-use hailmesh_wire::mail::{Letter, MailFrame, Mailbox, tag_of};
+use hailmesh_wire::mail::{MailFrame, Mailbox, QueuedMessage, tag_of};
 use hailmesh_wire::site::public_token;
 use hailmesh_wire::{Frame, Opening, prefixed};
 
@@ -15,7 +15,7 @@ const AGREEMENT: [u8; 32] = [9; 32];
 const SALT: [u8; 32] = [5; 32];
 
 /// What opens a sealed letter.
-pub type Open<'a> = &'a dyn Fn(&Mailbox, &[u8]) -> Option<Letter>;
+pub type Open<'a> = &'a dyn Fn(&Mailbox, &[u8]) -> Option<QueuedMessage>;
 
 /// Reads an input as a frame, as changes to a frame or a sealed letter, or as the text of a letter.
 ///
@@ -44,7 +44,7 @@ pub fn run_with(bytes: &[u8], open: Open<'_>) -> Checked {
         }
         _ => {
             let letter =
-                open(&mailbox, &seal_text(input.rest())).filter(|letter| *letter != Letter::default());
+                open(&mailbox, &seal_text(input.rest())).filter(|letter| *letter != QueuedMessage::default());
             let again = letter.as_ref().and_then(|letter| open(&mailbox, &mailbox.seal(letter)));
             ensure(again == letter, || "a letter changes when it is sealed again".to_owned())
         }
@@ -91,7 +91,7 @@ fn seal_text(text: &[u8]) -> Vec<u8> {
 }
 
 fn sealed_letter() -> Vec<u8> {
-    let mut letter = Letter::default();
+    let mut letter = QueuedMessage::default();
     letter.add(b"an envelope");
     mailbox().seal(&letter)
 }

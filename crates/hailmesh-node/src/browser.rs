@@ -4,7 +4,7 @@
 pub mod home {
     use std::path::Path;
 
-    use hailmesh_market::mail::StoredLetter;
+    use hailmesh_market::mail::StoredMessage;
     use hailmesh_net::Multiaddr;
     use hailmesh_store::{Options, Store, StoreUrl};
     use hailmesh_types::PublicKey;
@@ -57,11 +57,11 @@ pub mod home {
             match *self {}
         }
 
-        pub(crate) const fn letters(&self) -> Vec<StoredLetter> {
+        pub(crate) const fn letters(&self) -> Vec<StoredMessage> {
             match *self {}
         }
 
-        pub(crate) const fn set_letter(&self, _: &StoredLetter) -> std::io::Result<()> {
+        pub(crate) const fn set_letter(&self, _: &StoredMessage) -> std::io::Result<()> {
             match *self {}
         }
 

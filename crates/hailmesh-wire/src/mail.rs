@@ -30,18 +30,18 @@ const FETCH: u8 = 11;
 const MAIL: u8 = 12;
 
 /// Tells a sealed letter from the others that its mailbox has held.
-pub type LetterTag = [u8; 4];
+pub type MessageTag = [u8; 4];
 
 /// The tag of a sealed letter; zeros for an empty mailbox.
 #[must_use]
-pub fn tag_of(sealed: &[u8]) -> LetterTag {
+pub fn tag_of(sealed: &[u8]) -> MessageTag {
     sealed.first_chunk().copied().unwrap_or_default()
 }
 
 /// What one side of a ride leaves for the other.
 #[derive(Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
-pub struct Letter {
+pub struct QueuedMessage {
     /// How many of the reader's notes the sender has.
     pub notes_heard: u8,
     /// The reader's statements that the sender has.
@@ -50,7 +50,7 @@ pub struct Letter {
     pub statements: Vec<Vec<u8>>,
 }
 
-impl Letter {
+impl QueuedMessage {
     /// Appends an envelope, unless the letter would be too long. Returns whether it has.
     pub fn add(&mut self, envelope: &[u8]) -> bool {
         let sealed_bytes = NONCE_BYTES + self.encode().len() + 2 + envelope.len() + AUTHENTICATOR_BYTES;
@@ -123,8 +123,8 @@ impl Mailbox {
 
     /// Seals a letter. The same letter gives the same bytes, and an empty one none.
     #[must_use]
-    pub fn seal(&self, letter: &Letter) -> Vec<u8> {
-        if *letter == Letter::default() {
+    pub fn seal(&self, letter: &QueuedMessage) -> Vec<u8> {
+        if *letter == QueuedMessage::default() {
             return Vec::new();
         }
         let mut text = letter.encode();
@@ -139,14 +139,14 @@ impl Mailbox {
 
     /// The letter, if one of the two sides has sealed it for this mailbox.
     #[must_use]
-    pub fn open(&self, sealed: &[u8]) -> Option<Letter> {
+    pub fn open(&self, sealed: &[u8]) -> Option<QueuedMessage> {
         let (nonce, rest) = sealed.split_first_chunk::<NONCE_BYTES>()?;
         let (text, authenticator) = rest.split_last_chunk::<AUTHENTICATOR_BYTES>()?;
         let mut text = text.to_vec();
         self.cipher()
             .decrypt_inout_detached(nonce.into(), &[], text.as_mut_slice().into(), authenticator.into())
             .ok()?;
-        Letter::decode(&text)
+        QueuedMessage::decode(&text)
     }
 
     fn cipher(&self) -> Aes128Gcm {
@@ -166,7 +166,7 @@ pub enum MailFrame {
         sealed: Vec<u8>,
     },
     /// FETCH: which of these mailboxes holds another letter than the one that the node has read?
-    Fetch(Vec<(Token, LetterTag)>),
+    Fetch(Vec<(Token, MessageTag)>),
     /// MAIL: the answer, with the first such mailbox.
     Mail {
         /// The mailbox's address.
@@ -220,7 +220,7 @@ impl MailFrame {
 }
 
 /// The payload of FETCH.
-fn known_letters(payload: &[u8]) -> Option<Vec<(Token, LetterTag)>> {
+fn known_letters(payload: &[u8]) -> Option<Vec<(Token, MessageTag)>> {
     let (entries, []) = payload.as_chunks::<20>() else { return None };
     let split = |entry: &[u8; 20]| Some((*entry.first_chunk()?, *entry.last_chunk()?));
     (1..=FETCHED_MAILBOXES_MAX).contains(&entries.len()).then(|| entries.iter().map(split).collect())?
@@ -236,7 +236,7 @@ impl fmt::Debug for MailFrame {
     }
 }
 
-impl fmt::Debug for Letter {
+impl fmt::Debug for QueuedMessage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "<a letter with {} statements>", self.statements.len())
     }

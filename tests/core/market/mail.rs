@@ -3,11 +3,11 @@
 mod dark_phone;
 mod late_cash;
 
-use hailmesh_market::mail::{MAILBOXES_MAX, MAILBOXES_PER_ORIGIN_MAX, MailStore, StoredLetter};
+use hailmesh_market::mail::{MAILBOXES_MAX, MAILBOXES_PER_ORIGIN_MAX, MailStore, StoredMessage};
 use hailmesh_market::tables::HashKey;
 use hailmesh_market::{Action, Completion, NoteCommand, Origin, RideId, RideOrder, Role};
 use hailmesh_types::{Amount, Duration, PeerKey, Private, Text};
-use hailmesh_wire::mail::{FETCHED_MAILBOXES_MAX, Letter, MailFrame, Mailbox};
+use hailmesh_wire::mail::{FETCHED_MAILBOXES_MAX, MailFrame, Mailbox, QueuedMessage};
 use hailmesh_wire::{Kind, PaymentMethod, RideState};
 
 use crate::scenarios::{HERE, NEAR, THERE};
@@ -157,7 +157,7 @@ impl Phones {
         self.world.run(self.glance_ms);
     }
 
-    fn letters(&self) -> Vec<StoredLetter> {
+    fn letters(&self) -> Vec<StoredMessage> {
         self.world.hosts[self.relay].mail.as_ref().unwrap().letters().cloned().collect()
     }
 
@@ -370,7 +370,7 @@ fn stored_mail_names_no_key_and_links_no_two_rides() {
         *drivers_key.as_bytes(),
         *view.agreement.unwrap().as_bytes(),
     ];
-    let stored = |letter: &StoredLetter| [&letter.address[..], &letter.sealed].concat();
+    let stored = |letter: &StoredMessage| [&letter.address[..], &letter.sealed].concat();
     let shares =
         |one: &[u8], other: &[u8]| one.windows(8).any(|part| other.windows(8).any(|same| same == part));
     assert!(!names.iter().any(|name| shares(name, &stored(&first))));
@@ -388,7 +388,7 @@ fn stored_mail_names_no_key_and_links_no_two_rides() {
 }
 
 /// Replaces what the relay keeps, as its operator can.
-fn tamper(phones: &mut Phones, letters: Vec<StoredLetter>) {
+fn tamper(phones: &mut Phones, letters: Vec<StoredMessage>) {
     phones.world.hosts[phones.relay].mail = Some(MailStore::new(letters, HashKey::new([1, 2])));
 }
 
@@ -437,12 +437,12 @@ fn a_letter_carries_nothing_of_a_handshake() {
     phones.world.network.drops = Some(|kind, _| kind == Kind::Ack);
     let next = phones.world.request(rider, NEAR, THERE);
     assert!(phones.world.run_until(20_000, |world| world.last_state(driver) == Some(RideState::Firm)));
-    let mut letter = Letter::default();
+    let mut letter = QueuedMessage::default();
     let ack = phones.world.statements::<hailmesh_wire::Ack>(driver, Whose::Own).pop().unwrap();
     assert!(letter.add(ack.bytes()));
     let mailbox = drivers_mailbox(&phones);
     let expires = phones.world.time(phones.relay) + Duration::from_secs(3_600);
-    tamper(&mut phones, vec![StoredLetter::new(mailbox.address(), expires, mailbox.seal(&letter))]);
+    tamper(&mut phones, vec![StoredMessage::new(mailbox.address(), expires, mailbox.seal(&letter))]);
     let sent = phones.world.sent.len();
     phones.switch_to(rider);
     phones.leave(rider);
@@ -536,7 +536,7 @@ fn a_letter_that_a_full_relay_has_refused_is_posted_again() {
     let mut phones = Phones::new(8201, Absence::Closed);
     let expires = phones.world.clock() + Duration::from_secs(100);
     let others = (0..MAILBOXES_MAX as u128)
-        .map(|number| StoredLetter::new(number.to_be_bytes(), expires, vec![1; 32]));
+        .map(|number| StoredMessage::new(number.to_be_bytes(), expires, vec![1; 32]));
     tamper(&mut phones, others.collect());
     phones.leave(phones.rider);
     STORY[..5].iter().for_each(|step| phones.take(*step));

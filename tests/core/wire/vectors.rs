@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use hailmesh_types::{Amount, Duration, NetworkName, Resolution, Role, StatementId, Tariff};
 use hailmesh_wire::evidence::{Severity, check};
-use hailmesh_wire::mail::{Letter, MailFrame, Mailbox, tag_of};
+use hailmesh_wire::mail::{MailFrame, Mailbox, QueuedMessage, tag_of};
 use hailmesh_wire::{
     Accept, AnyStatement, Body, Complete, Confirm, Counter, Ed25519, Evidence, EvidenceKind, FareKind,
     Figures, Kind, NetworkId, Outcome, Purpose, Receipt, Request, SigningKey, Topic, Verified, agreement_id,
@@ -79,7 +79,7 @@ fn mail() {
     let [pickup, ..] = openings();
     let cases =
         [(Role::Driver, Kind::Arrived), (Role::Rider, Kind::Cosign)].map(|(sender, kind)| {
-            let mut letter = Letter::default();
+            let mut letter = QueuedMessage::default();
             letter.notes_heard = 2;
             letter.heard = vec![ride.request.id(), ride.accept.id()];
             assert!(letter.add(

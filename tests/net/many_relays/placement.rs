@@ -1,7 +1,7 @@
 //! The ranking that all nodes must share, and a relay's room for letters (P33.6, P33.7).
 
 use hailmesh_market::Origin;
-use hailmesh_market::mail::{MailStore, StoredLetter};
+use hailmesh_market::mail::{MailStore, StoredMessage};
 use hailmesh_market::tables::HashKey;
 use hailmesh_types::{PeerKey, Resolution, Timestamp};
 use hailmesh_wire::mail::MailFrame;
@@ -36,7 +36,7 @@ fn the_order_of_relays_tells_nothing_finer_than_an_area() {
 
 #[test]
 fn a_larger_relay_keeps_four_letters_for_each_phone_and_no_more() {
-    let letter = |number: u128| StoredLetter::new(number.to_be_bytes(), Timestamp::MAX, vec![1]);
+    let letter = |number: u128| StoredMessage::new(number.to_be_bytes(), Timestamp::MAX, vec![1]);
     let mut store = MailStore::new((1..4 * 5_000).map(letter), HashKey::new([1, 2])).for_phones(5_000);
     let mut is_refused = |secret: u8| {
         let post = MailFrame::Post { secret: [secret; 16], sealed: vec![1] };

@@ -1,7 +1,7 @@
 //! Takes what a relay answers about mail, and hands the statements of a letter to the side (P33.4).
 
 use hailmesh_types::{PeerKey, Timestamp};
-use hailmesh_wire::mail::Letter;
+use hailmesh_wire::mail::QueuedMessage;
 use hailmesh_wire::relays::{GroupRelay, RelayNeeds};
 use hailmesh_wire::{AnyVerified, Frame, FrameContent, RejectReason};
 
@@ -63,7 +63,7 @@ impl Marketplace {
     }
 
     /// Handles each statement of a letter as if it had come alone, and then the letter's acknowledgement.
-    fn take_letter(&mut self, slot: SlotRef, letter: Letter) {
+    fn take_letter(&mut self, slot: SlotRef, letter: QueuedMessage) {
         for envelope in letter.statements {
             match self.shared.view().mailed_statement(slot, envelope) {
                 Some(AnyVerified::Status(status)) => {

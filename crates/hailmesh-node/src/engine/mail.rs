@@ -4,7 +4,7 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use hailmesh_market::Origin;
-use hailmesh_market::mail::{MailAnswer, MailStore, StoredLetter};
+use hailmesh_market::mail::{MailAnswer, MailStore, StoredMessage};
 use hailmesh_market::tables::HashKey;
 use hailmesh_net as net;
 use hailmesh_types::{PeerKey, Timestamp};
@@ -118,7 +118,7 @@ impl MailKeeper {
     }
 
     /// Stores or deletes a letter, and returns whether that has worked.
-    async fn write(&mut self, letter: StoredLetter) -> bool {
+    async fn write(&mut self, letter: StoredMessage) -> bool {
         let address = letter.address;
         let error =
             on_disk(self.home.as_ref(), move |home| home.set_letter(&letter)).await.and_then(Result::err);

@@ -3,12 +3,12 @@
 use std::cmp::Reverse;
 
 use hailmesh_types::{Duration, PeerKey, Role, Timestamp};
-use hailmesh_wire::mail::{FETCHED_MAILBOXES_MAX, Letter, LetterTag, MailFrame, Mailbox, tag_of};
+use hailmesh_wire::mail::{FETCHED_MAILBOXES_MAX, MailFrame, Mailbox, MessageTag, QueuedMessage, tag_of};
 use hailmesh_wire::relays::{GroupRelay, KNOWN_RELAYS_MAX};
 use hailmesh_wire::{AnyStatement, Kind};
 
-use super::letter::is_mailed;
-use super::{MAIL_PERIOD, MailRelay, PostedLetter, RECENT_PERIOD, ReadLetter};
+use super::queued_message::is_mailed;
+use super::{MAIL_PERIOD, MailRelay, PostedMessage, RECENT_PERIOD, ReadMessage};
 use crate::context::Context;
 use crate::journal::SlotRef;
 use crate::peers::About;
@@ -53,11 +53,11 @@ impl MailRelay {
 }
 
 /// The letter of a ride that a relay has given.
-pub(crate) struct FetchedLetter {
+pub(crate) struct FetchedMessage {
     pub(crate) slot: SlotRef,
     /// None if the letter does not open. It counts as read, so that the relay does not give it again.
-    pub(crate) letter: Option<Letter>,
-    read: ReadLetter,
+    pub(crate) letter: Option<QueuedMessage>,
+    read: ReadMessage,
 }
 
 impl Rides {
@@ -115,13 +115,13 @@ impl Rides {
 
 impl RidesView<'_> {
     /// Opens the letter in a MAIL frame.
-    pub(crate) fn open_mail(&self, frame: &[u8]) -> Option<FetchedLetter> {
+    pub(crate) fn open_mail(&self, frame: &[u8]) -> Option<FetchedMessage> {
         let MailFrame::Mail { address, sealed } = MailFrame::decode(frame).ok()? else { return None };
         let (slot, mailbox) =
             self.rides.mailbox_at(&address, self.context).filter(|_| self.signing.halted().is_none())?;
         let letter = mailbox.open(&sealed);
         let has_statements = letter.as_ref().is_some_and(|letter| !letter.statements.is_empty());
-        Some(FetchedLetter { slot, letter, read: ReadLetter { tag: tag_of(&sealed), has_statements } })
+        Some(FetchedMessage { slot, letter, read: ReadMessage { tag: tag_of(&sealed), has_statements } })
     }
 
     fn next_fetch(&self, peer: &PeerKey, relay: &MailRelay) -> Option<MailFrame> {
@@ -145,7 +145,7 @@ impl RidesView<'_> {
     }
 
     /// The first letter that differs from the one that the relay holds.
-    fn next_post(&self, peer: &PeerKey, relay: &MailRelay) -> Option<(SlotRef, PostedLetter, MailFrame)> {
+    fn next_post(&self, peer: &PeerKey, relay: &MailRelay) -> Option<(SlotRef, PostedMessage, MailFrame)> {
         self.rides.rides_with_mail(MAIL_PERIOD, self.context).into_iter().find_map(|agreement| {
             let posted = relay.posted.get(&agreement.slot());
             let read = relay.read.get(&agreement.slot());
@@ -166,7 +166,7 @@ impl RidesView<'_> {
             is_new.then(|| {
                 (
                     agreement.slot(),
-                    PostedLetter { tag, statements: statements.collect(), is_stored: false },
+                    PostedMessage { tag, statements: statements.collect(), is_stored: false },
                     mailbox.post(sealed),
                 )
             })
@@ -180,7 +180,7 @@ impl OffersMut<'_> {
         let Some(relay) = self.rides.mail.relays.get_mut(&peer) else { return };
         relay.posted.clear();
         relay.read.retain(|slot, read| {
-            read.tag != LetterTag::default() && self.rides.agreements.contains_key(slot)
+            read.tag != MessageTag::default() && self.rides.agreements.contains_key(slot)
         });
         relay.is_busy = false;
         relay.is_read = false;
@@ -202,7 +202,7 @@ impl RidesMut<'_> {
     }
 
     /// A relay has answered a FETCH.
-    pub(crate) fn on_fetched(&mut self, peer: PeerKey, fetched: Option<FetchedLetter>) {
+    pub(crate) fn on_fetched(&mut self, peer: PeerKey, fetched: Option<FetchedMessage>) {
         let Some(relay) = self.rides.mail.relays.get_mut(&peer) else { return };
         relay.is_busy = false;
         match fetched {

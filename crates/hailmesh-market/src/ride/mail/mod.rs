@@ -1,25 +1,25 @@
 //! Mail: what the outbox cannot deliver waits at a relay for the absent side of a ride (P33).
 //!
-//! * `letter`: what a side writes, and what it takes from a letter.
+//! * `queued_message`: what a side writes into its message, the *letter* of P33, and what it takes from one.
 //! * `delivery`: when a node posts and fetches.
 //! * `placement`: which relays keep the letters of a ride.
 //! * `store`: what a relay keeps.
 
 mod delivery;
-mod letter;
 mod placement;
+mod queued_message;
 mod store;
 
 use std::collections::BTreeMap;
 
 use hailmesh_types::{Duration, PeerKey, StatementId, Timestamp};
-use hailmesh_wire::mail::{LETTER_LIFETIME, LetterTag};
+use hailmesh_wire::mail::{LETTER_LIFETIME, MessageTag};
 use hailmesh_wire::relays::GroupRelay;
 
 use crate::journal::SlotRef;
 
 pub use store::{
-    MAILBOXES_MAX, MAILBOXES_PER_ORIGIN_MAX, MailAnswer, MailStore, StoredLetter, mailboxes_for,
+    MAILBOXES_MAX, MAILBOXES_PER_ORIGIN_MAX, MailAnswer, MailStore, StoredMessage, mailboxes_for,
 };
 
 /// For so long after its end, a ride has mail: a letter may wait for a week, and so may its answer.
@@ -47,9 +47,9 @@ pub(crate) struct Mail {
 #[derive(Default)]
 struct MailRelay {
     /// The letters that this node has posted on the present connection.
-    posted: BTreeMap<SlotRef, PostedLetter>,
+    posted: BTreeMap<SlotRef, PostedMessage>,
     /// The letters that this node has read there.
-    read: BTreeMap<SlotRef, ReadLetter>,
+    read: BTreeMap<SlotRef, ReadMessage>,
     /// Whether an exchange is open. With one at a time, no letter overtakes a later one.
     is_busy: bool,
     is_post_due: bool,
@@ -63,16 +63,16 @@ struct MailRelay {
     fetched_rides: usize,
 }
 
-struct PostedLetter {
-    tag: LetterTag,
+struct PostedMessage {
+    tag: MessageTag,
     statements: Vec<StatementId>,
     /// Whether the relay has answered that the letter is durable.
     is_stored: bool,
 }
 
 #[derive(Clone, Copy, Default)]
-struct ReadLetter {
-    tag: LetterTag,
+struct ReadMessage {
+    tag: MessageTag,
     /// Whether the letter had statements, which this side then acknowledges.
     has_statements: bool,
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use hailmesh_types::{PeerKey, Timestamp};
-use hailmesh_wire::mail::{LETTER_LIFETIME, LetterTag, MailFrame, tag_of};
+use hailmesh_wire::mail::{LETTER_LIFETIME, MailFrame, MessageTag, tag_of};
 use hailmesh_wire::site::{Token, public_token};
 use hailmesh_wire::{Frame, FrameContent, RejectReason};
 
@@ -37,7 +37,7 @@ pub fn mailboxes_for(phones: usize) -> usize {
 /// What a relay stores of a letter. It names no key, no address of the network and no other letter.
 #[derive(Clone, PartialEq, Eq)]
 #[non_exhaustive]
-pub struct StoredLetter {
+pub struct StoredMessage {
     /// The mailbox's address.
     pub address: Token,
     /// When the relay drops the letter.
@@ -46,7 +46,7 @@ pub struct StoredLetter {
     pub sealed: Vec<u8>,
 }
 
-impl StoredLetter {
+impl StoredMessage {
     /// A letter as it was stored.
     #[must_use]
     pub const fn new(address: Token, expires: Timestamp, sealed: Vec<u8>) -> Self {
@@ -59,7 +59,7 @@ impl StoredLetter {
 #[non_exhaustive]
 pub struct MailAnswer {
     /// What to make durable before the reply.
-    pub change: Option<StoredLetter>,
+    pub change: Option<StoredMessage>,
     /// The frame to reply with.
     pub reply: Vec<u8>,
     /// Whether a limit has refused the frame.
@@ -67,7 +67,7 @@ pub struct MailAnswer {
 }
 
 impl MailAnswer {
-    fn done(change: Option<StoredLetter>) -> Self {
+    fn done(change: Option<StoredMessage>) -> Self {
         Self { change, reply: Frame::new(FrameContent::None).encode(), is_limited: false }
     }
 
@@ -82,7 +82,7 @@ impl MailAnswer {
 /// The mailboxes of a relay.
 pub struct MailStore {
     /// Each letter, and from where its mailbox was opened. That is not stored, since it would link rides.
-    letters: BTreeMap<Token, (StoredLetter, Option<Origin>)>,
+    letters: BTreeMap<Token, (StoredMessage, Option<Origin>)>,
     mailboxes_max: usize,
     by_expiry: BTreeSet<(Timestamp, Token)>,
     opened: BTreeMap<Origin, usize>,
@@ -94,7 +94,7 @@ pub struct MailStore {
 impl MailStore {
     /// A store with the letters of the last run. `hash_key` is random.
     #[must_use]
-    pub fn new(letters: impl IntoIterator<Item = StoredLetter>, hash_key: HashKey) -> Self {
+    pub fn new(letters: impl IntoIterator<Item = StoredMessage>, hash_key: HashKey) -> Self {
         let mut store = Self {
             letters: BTreeMap::new(),
             mailboxes_max: MAILBOXES_MAX,
@@ -117,15 +117,15 @@ impl MailStore {
     }
 
     /// The letters that the relay keeps.
-    pub fn letters(&self) -> impl ExactSizeIterator<Item = &StoredLetter> {
+    pub fn letters(&self) -> impl ExactSizeIterator<Item = &StoredMessage> {
         self.letters.values().map(|(letter, _)| letter)
     }
 
     /// Drops the letters whose time is over, and returns their deletions.
-    pub fn expire(&mut self, now: Timestamp) -> Vec<StoredLetter> {
+    pub fn expire(&mut self, now: Timestamp) -> Vec<StoredMessage> {
         let over = self.by_expiry.iter().take_while(|(expires, _)| *expires <= now);
         let deletions: Vec<_> =
-            over.map(|(_, address)| StoredLetter::new(*address, now, Vec::new())).collect();
+            over.map(|(_, address)| StoredMessage::new(*address, now, Vec::new())).collect();
         for deletion in &deletions {
             self.remove(&deletion.address);
         }
@@ -141,7 +141,7 @@ impl MailStore {
             MailFrame::Post { secret, sealed } => self.post(
                 now,
                 household(origin),
-                StoredLetter::new(public_token(&secret), now + LETTER_LIFETIME, sealed),
+                StoredMessage::new(public_token(&secret), now + LETTER_LIFETIME, sealed),
             ),
             MailFrame::Fetch(known) => self.fetch(&known),
             _ => MailAnswer::refused(RejectReason::Bad),
@@ -160,7 +160,7 @@ impl MailStore {
         origin
     }
 
-    fn insert(&mut self, letter: StoredLetter, origin: Option<Origin>) {
+    fn insert(&mut self, letter: StoredMessage, origin: Option<Origin>) {
         if let Some(origin) = origin {
             *self.opened.entry(origin).or_default() += 1;
         }
@@ -172,7 +172,7 @@ impl MailStore {
         self.letters.get(address).map_or(&[], |(letter, _)| &letter.sealed)
     }
 
-    fn post(&mut self, now: Timestamp, origin: Origin, letter: StoredLetter) -> MailAnswer {
+    fn post(&mut self, now: Timestamp, origin: Origin, letter: StoredMessage) -> MailAnswer {
         if self.sealed_at(&letter.address) == letter.sealed {
             return MailAnswer::done(None);
         }
@@ -201,7 +201,7 @@ impl MailStore {
                 || opened < MAILBOXES_PER_ORIGIN_MAX)
     }
 
-    fn fetch(&self, known: &[(Token, LetterTag)]) -> MailAnswer {
+    fn fetch(&self, known: &[(Token, MessageTag)]) -> MailAnswer {
         match known.iter().find(|(address, tag)| tag_of(self.sealed_at(address)) != *tag) {
             Some(&(address, _)) => {
                 let mail = MailFrame::Mail { address, sealed: self.sealed_at(&address).to_vec() };
@@ -220,7 +220,7 @@ const fn household(origin: Origin) -> Origin {
     }
 }
 
-impl fmt::Debug for StoredLetter {
+impl fmt::Debug for StoredMessage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "<a letter of {} bytes>", self.sealed.len())
     }

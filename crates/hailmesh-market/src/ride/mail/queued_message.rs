@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use hailmesh_types::{Role, StatementId};
-use hailmesh_wire::mail::{ACKNOWLEDGED_MAX, Letter, Mailbox};
+use hailmesh_wire::mail::{ACKNOWLEDGED_MAX, Mailbox, QueuedMessage};
 use hailmesh_wire::{AnyStatement, AnyVerified, Extensions, Kind, Status};
 
 use crate::journal::{SecretPurpose, SlotRef};
@@ -62,8 +62,8 @@ impl Rides {
 
 impl RidesView<'_> {
     /// The letter of this side. With `acknowledges`, it also answers that of the other side.
-    pub(super) fn letter(&self, agreement: &Agreement, acknowledges: bool) -> Letter {
-        let mut letter = Letter::default();
+    pub(super) fn letter(&self, agreement: &Agreement, acknowledges: bool) -> QueuedMessage {
+        let mut letter = QueuedMessage::default();
         let book = agreement.notebook();
         if acknowledges {
             let heard =

@@ -63,7 +63,7 @@ scenarios! {
     an_unsigned_sum_is_not_shown_as_zero: "balances.py" "a_refund_of_an_unsigned_sum";
     a_denial_after_a_signed_fare_is_a_proposal: "corrections.py" "a_signed_fare_denied";
     an_unanswered_discount_lowers_the_sum: "balances.py" "an_unanswered_discount";
-    each_ride_keeps_its_toll: "balances.py" "a_toll_outlasts_a_reload_and_another_till";
+    each_ride_keeps_its_toll: "balances.py" "a_toll_outlasts_a_reload_and_another_checkout";
     every_unusual_sum_gets_the_same_question: "balances.py" "unusual_sums";
     a_button_waits_when_its_sum_has_changed: "balances.py" "a_sum_that_changes_under_a_finger";
     a_driver_is_asked_about_an_arrival_far_from_the_pickup: "balances.py" "an_arrival_far_from_the_pickup";
@@ -71,7 +71,7 @@ scenarios! {
     the_destination_is_refused_as_a_stop: "stops.py" "the_destination_as_a_stop";
     every_listed_action_of_an_ordinary_ride_has_a_button: "buttons.py" "an_ordinary_ride";
     every_listed_action_of_a_ride_with_setbacks_has_a_button: "buttons.py" "setbacks";
-    a_taximeter_is_chosen_and_billed_in_rupiah: "till.py" "in_rupiah";
+    a_taximeter_is_chosen_and_billed_in_rupiah: "checkout.py" "in_rupiah";
 }
 
 scenarios! {
@@ -103,10 +103,10 @@ scenarios! {
     a_rider_says_that_it_sits_in_a_silent_car: "orders.py" "in_a_silent_car";
     a_second_cars_claim_names_its_plate_and_needs_a_confirmation: "orders.py" "a_second_car";
     a_toll_that_is_signed_at_the_door_is_collected_there: "next_ride.py" "a_toll_at_the_door";
-    the_till_tells_of_a_lost_ride_and_works_while_a_request_comes: "next_ride.py" "news_at_the_till";
+    the_checkout_tells_of_a_lost_ride_and_works_while_a_request_comes: "next_ride.py" "news_at_the_checkout";
     a_slow_answer_brings_no_bill_back_that_was_put_off: "next_ride.py" "later_during_a_reading";
     a_driver_who_leaves_a_bill_for_a_cancelled_ride_reads_why: "next_ride.py" "later_as_the_next_rider_cancels";
-    the_till_closes_if_the_car_moves_as_it_opens: "next_ride.py" "off_as_the_till_opens";
+    the_checkout_closes_if_the_car_moves_as_it_opens: "next_ride.py" "off_as_the_checkout_opens";
     the_manuals_pictures_can_be_taken: "tour.py" "a_tour";
     a_shift_in_a_browser: "driver.py" "shift_in_a_browser";
     the_period_stands_beside_each_price: "periods.py" "named_everywhere";

@@ -270,7 +270,7 @@ def unusual_sums(town):
     rider.sees("heading", r"^Left to pay \$10.00")
 
 
-def a_toll_outlasts_a_reload_and_another_till(town):
+def a_toll_outlasts_a_reload_and_another_checkout(town):
     """The first passenger signs its toll only during the second ride."""
     node, driver, first = boarded(town)
     node.run("ride", "complete", "--extra", "2.50")
@@ -353,6 +353,6 @@ def an_arrival_far_from_the_pickup(town):
 
 
 if __name__ == "__main__":
-    balances = [a_part_payment, a_refund, an_unanswered_discount, a_toll_outlasts_a_reload_and_another_till]
+    balances = [a_part_payment, a_refund, an_unanswered_discount, a_toll_outlasts_a_reload_and_another_checkout]
     balances += [a_debt_after_done, a_toll_after_its_bill, a_refund_of_an_unsigned_sum]
     main([*balances, unusual_sums, a_sum_that_changes_under_a_finger, an_arrival_far_from_the_pickup], __doc__)

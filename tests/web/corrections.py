@@ -83,7 +83,7 @@ def propose(phone, what, keys="", picture=None):
     phone.press("^Propose")
 
 
-def correct_at_the_till(driver, keys, button, picture=None):
+def correct_at_the_checkout(driver, keys, button, picture=None):
     driver.press("^Correct the sum")
     driver.type_sum(keys)
     if picture:
@@ -113,13 +113,13 @@ def a_mistyped_sum(town):
     driver.press(r"^Send the bill: \$9.30")
     rider.sees("heading", r"asks \$9.30")
     has_no_main_button(rider)
-    correct_at_the_till(driver, "1380", r"^Send the bill: \$13.80")
+    correct_at_the_checkout(driver, "1380", r"^Send the bill: \$13.80")
     rider.sees("heading", r"asks \$13.80")
     rider.press("^Agree")
 
     driver.sees("button", "^Something is wrong")
     driver.look("correct-collect")
-    correct_at_the_till(driver, "8130", r"^Propose \$81.30", "correct-till")
+    correct_at_the_checkout(driver, "8130", r"^Propose \$81.30", "correct-checkout")
     driver.press(r"^Yes, \$81.30 is right")
     sees_correction(rider, "AA-11", "13.80", "81.30")
     rider.look("correct-asked")
@@ -267,7 +267,7 @@ def a_dead_phone_at_the_pickup(town):
     rider.reads("has not reached the other phone")
     rider.look("correct-without-sum")
 
-    # An app that sees the ride end opens its till unasked.
+    # An app that sees the ride end opens its checkout unasked.
     driver = an_hour_later(town, node, once="completed")
     driver.sees("button", "^State the sum")
     driver.look("correct-sum-missing")

@@ -193,7 +193,7 @@ def a_toll_at_the_door(town):
 
 
 def billed_with_a_next_ride(town):
-    """Returns a driver at the till of an unsigned bill, and the node of the rider whose ride is next."""
+    """Returns a driver at the checkout of an unsigned bill, and the node of the rider whose ride is next."""
     driver, _, _, waiting = at_the_door(town)
     driver.press("Finish the ride")
     driver.reads("You have a new ride")
@@ -201,13 +201,13 @@ def billed_with_a_next_ride(town):
     return driver, waiting
 
 
-def news_at_the_till(town):
-    """The next rider cancels, and another asks. The driver reads both, and the request stops no tap on the till."""
+def news_at_the_checkout(town):
+    """The next rider cancels, and another asks. The driver reads both, and the request stops no tap on the checkout."""
     driver, waiting = billed_with_a_next_ride(town)
     waiting.run("order", "cancel", "guest")
     driver.reads("Your next ride is cancelled")
     driver.fits_small(driver.find("button", "Received in cash"), driver.page.get_by_text("Your next ride is cancelled"))
-    driver.look("till-next-cancelled")
+    driver.look("checkout-next-cancelled")
 
     ride = driver.ask("GET", "/v1/plan")["items"][0]
     driver.ask("POST", f"/v1/rides/{ride['ride_id']}/end")
@@ -223,7 +223,7 @@ def news_at_the_till(town):
 
 
 def later_during_a_reading(town):
-    """What the page has begun to read before the tap on Later does not bring the till back."""
+    """What the page has begun to read before the tap on Later does not bring the checkout back."""
     driver, _ = billed_with_a_next_ride(town)
     driver.hold("/v1/earnings")
     driver.until("window.held.length === 1")
@@ -247,7 +247,7 @@ def later_as_the_next_rider_cancels(town):
     driver.sees("button", "^Your bill of .* waits for an answer")
 
 
-def off_as_the_till_opens(town):
+def off_as_the_checkout_opens(town):
     """The car drives on while the page still reads the rest of what its node knows."""
     driver, _, drop, _ = at_the_door(town)
     ride = driver.ask("GET", "/v1/plan")["items"][0]["ride_id"]
@@ -255,7 +255,7 @@ def off_as_the_till_opens(town):
     driver.until("window.held.length === 1")
     driver.ask("POST", f"/v1/rides/{ride}/complete", {})
     driver.page.evaluate("window.held[0]()")
-    driver.until("document.querySelector('.sheet.till')")
+    driver.until("document.querySelector('.sheet.checkout')")
     driver.move(drop["lat"] + 0.001, drop["lon"])
     driver.page.evaluate("window.release()")
     driver.sees("heading", "^Pick up")
@@ -324,5 +324,5 @@ def by_the_meter(town):
 
 if __name__ == "__main__":
     tolls = [a_toll_in_the_background, a_toll_at_the_door]
-    races = [news_at_the_till, later_during_a_reading, later_as_the_next_rider_cancels, off_as_the_till_opens]
+    races = [news_at_the_checkout, later_during_a_reading, later_as_the_next_rider_cancels, off_as_the_checkout_opens]
     main([asked_once, one_tap, *tolls, *races, a_delayed_car, by_the_meter], __doc__)

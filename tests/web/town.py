@@ -205,13 +205,13 @@ class Phone:
             self.press(f"^{key}$")
 
     def add_toll(self, keys):
-        """Types a toll at the till, and returns to the drive."""
+        """Types a toll at the checkout, and returns to the drive."""
         self.press("^Toll or extra")
         self.type_sum(keys)
         self.press("^Keep it for the bill")
 
     def take_payment(self, button="Received in cash"):
-        """Confirms the payment, and leaves the till."""
+        """Confirms the payment, and leaves the checkout."""
         self.press(button)
         self.sees("heading", "^Paid")
         self.press("^Done|^Go to the next rider")

@@ -47,7 +47,7 @@ import { remembered } from "./settings.js";
  * @property {boolean} hidesStart whether a driver shows only a coarse cell where the shift begins
  * @property {EarningsJson | null} earnings a driver's, of the last seven days
  * @property {BilledRide[]} unpaid what a driver has yet to collect or to give back, newest first
- * @property {BilledRide | null} till the ended ride that a driver's till shows
+ * @property {BilledRide | null} checkout the ended ride that a driver's checkout shows
  * @property {OnlineJson[]} hours when a driver was online
  */
 
@@ -88,7 +88,7 @@ export const state = {
   waitingBill: null,
   earnings: null,
   unpaid: [],
-  till: null,
+  checkout: null,
   hours: [],
 };
 

@@ -80,7 +80,7 @@ const RIDE_NOTICE_CAUSES = {
   distance_unknown: duringRide,
   misstated_billed: duringRide,
   underpriced: duringRide,
-  // The till says that a bill was declined.
+  // The checkout says that a bill was declined.
   disputed: () => objections(state.ride).length,
 };
 

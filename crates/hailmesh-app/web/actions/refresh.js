@@ -14,7 +14,7 @@ import { announce, laterNotices } from "./notices.js";
 import { readOrder, showOrder } from "./own-ride.js";
 import { billChoice, readPlan } from "./plan.js";
 import { isRequest, noteRequestGone } from "./requests.js";
-import { readTill, tillRide } from "./till.js";
+import { readCheckout, checkoutRide } from "./checkout.js";
 import { useTown } from "./town.js";
 import { paymentTurn, readUnpaid } from "./unpaid.js";
 import { readRefundsDue, readUnsettled } from "./unsettled.js";
@@ -57,7 +57,7 @@ export async function refresh() {
   const former = before && isOpen(before) && id !== before.ride_id ? await readRide(before.ride_id) : null;
   const shown = ride && (isOpen(ride) || shownSince(ride) > now() - ENDED_RIDE_DISPLAY_MS) ? ride : null;
   const [parts, sums] = await Promise.all([readParts(shown), isDriver() ? readSums() : {}, readDriver(shown)]);
-  const useTill = isDriver() ? await readTill() : null;
+  const useCheckout = isDriver() ? await readCheckout() : null;
   await readUnsettled([former, parts.details?.lacks_sum && shown].flatMap(one => (one ? one.ride_id : [])));
   // What was read may be older than a press of the user, and must not take the screen back.
   const isSameRide = state.ride === before && state.order === orderBefore && state.itinerary === itinerary;
@@ -65,9 +65,9 @@ export async function refresh() {
     showOrder(order);
     watchOrder(shown, parts);
     assign({ ...sums, plan, nextParts, waitingBill });
-    useTill?.();
+    useCheckout?.();
     // A rider who has just cancelled is not there to pay.
-    const due = tillRide()?.ride;
+    const due = checkoutRide()?.ride;
     if (due?.cancelled_by && due.ride_id === before?.ride_id && isOpen(before)) remember("collecting", null);
     announce(former, wasKnown);
     showNextRide(next, wasKnown);
@@ -166,8 +166,8 @@ function showRide(ride, parts, isNews) {
   announceBooked(before);
   // However this ride ends, its fare comes before the next request.
   const hasMet = ride?.state === "arrived" || ride?.state === "in_progress";
-  const isTillFree = !tillRide() || isPaid(tillRide()?.payment);
-  if (isDriver() && hasMet && isTillFree) remember("collecting", ride.ride_id);
+  const isCheckoutFree = !checkoutRide() || isPaid(checkoutRide()?.payment);
+  if (isDriver() && hasMet && isCheckoutFree) remember("collecting", ride.ride_id);
   const isNewChange = (pendingChange()?.number ?? asked) !== asked;
   announce(ride, isNews);
   // A driver must not miss a ride or a change behind another page.

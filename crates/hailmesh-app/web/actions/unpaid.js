@@ -14,7 +14,7 @@ const hasOpenSum = payment => Boolean(leftToPay(payment) ?? toRefund(payment));
 /** @param {string | null | undefined} rideId */
 export const unpaidRide = rideId => state.unpaid.find(one => one.ride.ride_id === rideId);
 
-/** @param {string | null} rideId the ride for the till; null closes the till */
+/** @param {string | null} rideId the ride for the checkout; null closes the checkout */
 export function collect(rideId) {
   remember("collecting", rideId);
   redraw();
@@ -31,7 +31,7 @@ export function usePayment(rideId, payment) {
   /** @param {BilledRide} billed */
   const updated = billed => (billed.ride.ride_id === rideId ? { ...billed, payment } : billed);
   const unpaid = state.unpaid.map(updated).filter(one => hasOpenSum(one.payment));
-  assign({ unpaid, till: state.till && updated(state.till) });
+  assign({ unpaid, checkout: state.checkout && updated(state.checkout) });
 }
 
 /**

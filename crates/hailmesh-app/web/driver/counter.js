@@ -38,7 +38,7 @@ export function counterScreen() {
   const disabled = state.busy || !fare.amount || fare.amount === request.wanted.fare.amount;
   return {
     onback: close,
-    role: { class: "sheet till" },
+    role: { class: "sheet checkout" },
     sheet: [
       h(
         "div",

@@ -1,6 +1,6 @@
 // The driver's side: which screen belongs to which moment.
 import { hasWrongPassenger } from "../actions/plan.js";
-import { tillRide } from "../actions/till.js";
+import { checkoutRide } from "../actions/checkout.js";
 import { standingScreen } from "../coop/standing.js";
 import { heading } from "../parts.js";
 import { hasFare, isBillDeclined, isOpen, isUnderWay } from "../ride-states.js";
@@ -16,8 +16,8 @@ import { pickupScreen } from "./pickup.js";
 import { questionScreen } from "./question.js";
 import { requestScreen } from "./request.js";
 import { stopScreen } from "./stop.js";
-import { isTyping } from "./till-entry.js";
-import { tillScreen } from "./till.js";
+import { isTyping } from "./checkout-entry.js";
+import { checkoutScreen } from "./checkout.js";
 import { tripScreen } from "./trip.js";
 import { wrongPassengerScreen } from "./wrong-passenger.js";
 
@@ -29,8 +29,8 @@ import { wrongPassengerScreen } from "./wrong-passenger.js";
 export function driveScreen() {
   const { ride } = state;
   if (hasWrongPassenger()) return wrongPassengerScreen();
-  const ended = tillRide();
-  if (ended) return tillScreen(ended);
+  const ended = checkoutRide();
+  if (ended) return checkoutScreen(ended);
   if (ride && isOpen(ride)) return counterScreen() ?? screenOf(ride);
   return standingScreen() || homeScreen();
 }
@@ -48,7 +48,7 @@ function screenOf(ride) {
   const isBilling = ride.state === "in_progress" && !isBillDeclined(ride) && (ride.total || isTyping(record));
   const change = !isTyping(record) || isBillDeclined(ride) ? changeRequestScreen(ride) : null;
   return (
-    questionScreen(ride) ?? change ?? (isBilling ? tillScreen(record) : (drivingScreen(ride) ?? agreedScreen(ride)))
+    questionScreen(ride) ?? change ?? (isBilling ? checkoutScreen(record) : (drivingScreen(ride) ?? agreedScreen(ride)))
   );
 }
 
@@ -57,5 +57,5 @@ function agreedScreen(ride) {
   if (ride.state === "arrived") return boardingScreen(ride);
   if (ride.state !== "in_progress") return pickupScreen(ride);
   const { payment, details } = state;
-  return stopScreen(ride) ?? (ride.total ? tillScreen({ ride, payment, details }) : tripScreen(ride));
+  return stopScreen(ride) ?? (ride.total ? checkoutScreen({ ride, payment, details }) : tripScreen(ride));
 }

@@ -14,7 +14,7 @@ import { arrival } from "./directions.js";
 import { onTheWay } from "./on-map.js";
 import { cancelButton, declinedBill, driveOn, endAlone, place, previousStop, topLine, troubles } from "./pieces.js";
 import { isOff } from "./tap-guard.js";
-import { tillScreen } from "./till.js";
+import { checkoutScreen } from "./checkout.js";
 import { tripScreen } from "./trip.js";
 
 /** @import { PricedRide } from "../ride-states.js" */
@@ -45,7 +45,11 @@ export function stopScreen(ride) {
   if (endsEarly === attemptOf(ride)) {
     const onback = () => setEndsEarly("");
     const { payment, details } = state;
-    return { ...(ride.total ? tillScreen({ ride, payment, details }) : tripScreen(ride)), bar: back(onback), onback };
+    return {
+      ...(ride.total ? checkoutScreen({ ride, payment, details }) : tripScreen(ride)),
+      bar: back(onback),
+      onback,
+    };
   }
   const which = { n: itinerary.passed + 1, all: itinerary.via.length };
   const isThere = itinerary.at_stop || guidance()?.hasArrived;

@@ -28,7 +28,7 @@ import {
 } from "./pieces.js";
 import { askIfFar } from "./question.js";
 import { isOff } from "./tap-guard.js";
-import { openKeypad, typedToll } from "./till-entry.js";
+import { openKeypad, typedToll } from "./checkout-entry.js";
 
 /** @import { PricedRide } from "../ride-states.js" */
 /** @import { Screen } from "../screen.js" */
@@ -70,7 +70,7 @@ export const tripSteps = ride => [
 ];
 
 /**
- * A fixed fare is billed with one tap. A taximeter's sum and a toll are typed at the till.
+ * A fixed fare is billed with one tap. A taximeter's sum and a toll are typed at the checkout.
  * @param {PricedRide} ride
  * @param {string} [look] of the button that finishes the ride
  */

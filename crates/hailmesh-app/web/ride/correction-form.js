@@ -68,7 +68,7 @@ function form(record, car, tookPlace) {
   const isSame = tookPlace === before.tookPlace && sum === before.sum && toll === before.toll;
   return h(
     "form",
-    { key: `correct ${ride.ride_id} ${car?.agreement}`, class: "stack till", onsubmit: onSubmit(send) },
+    { key: `correct ${ride.ride_id} ${car?.agreement}`, class: "stack checkout", onsubmit: onSubmit(send) },
     h(
       "div",
       { class: "sum-tiles" },

@@ -92,7 +92,7 @@ function form({ ride, payment }, step) {
     : [t("Received, with any tip"), t("Received in all, with any tip"), t("I have not been paid")];
   return h(
     "form",
-    { key: `payment ${ride.ride_id}`, class: "stack till", onsubmit },
+    { key: `payment ${ride.ride_id}`, class: "stack checkout", onsubmit },
     h("div", { class: "sum-tiles" }, sumField(entry, "amount", isCorrection ? inAll : further)),
     keypad(entry),
     h(

@@ -3,7 +3,7 @@ import { isClaimOpen, leftToPay, movementsOf, toRefund } from "../account.js";
 import { act, download } from "../actions.js";
 import { saveProof } from "../actions/proof.js";
 import { openRecord } from "../actions/record.js";
-import { showInTill } from "../actions/till.js";
+import { showInCheckout } from "../actions/checkout.js";
 import { afterRide } from "../coop/choices.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
@@ -74,8 +74,8 @@ export function receiptScreen() {
         correctionNote(details),
         undeliveredNote(details),
         mayTalk && contactRow(ride, messages),
-        mayCollect && h("button", { key: "collect", onclick: () => showInTill(record) }, t("Collect the fare")),
-        mayRefund && h("button", { key: "refund", onclick: () => showInTill(record) }, t("Give money back")),
+        mayCollect && h("button", { key: "collect", onclick: () => showInCheckout(record) }, t("Collect the fare")),
+        mayRefund && h("button", { key: "refund", onclick: () => showInCheckout(record) }, t("Give money back")),
         !isUnpaid && refundButton(ride, record),
         leaveRefundButton(ride, payment, isListed(details, "tip", false)),
         isUnpaid &&

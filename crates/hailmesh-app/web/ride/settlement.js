@@ -1,7 +1,7 @@
 // All that is open between the people of an ended ride: corrections and claims, of its own car and of the others.
 import { act } from "../actions.js";
 import { agreeToSum, confirmBoarding, denyBoarding } from "../actions/record.js";
-import { showInTill } from "../actions/till.js";
+import { showInCheckout } from "../actions/checkout.js";
 import { isCorrectionAsked, owesSum, refundsDue, unsettledRides } from "../actions/unsettled.js";
 import { isOff } from "../driver/tap-guard.js";
 import { money } from "../money.js";
@@ -107,7 +107,7 @@ export function unsettledRow(shownId) {
   const time = hour(ride.created_ms);
   const [text, onclick] =
     owesSum(waiting) && !isCorrectionAsked(details)
-      ? [t("State the sum of the ride of {time}", { time }), () => showInTill(waiting)]
+      ? [t("State the sum of the ride of {time}", { time }), () => showInCheckout(waiting)]
       : [t("Answer a correction of the ride of {time}", { time }), () => openReceipt(ride.ride_id)];
   return h("button", { key: "unsettled", class: "unpaid", onclick }, text);
 }

@@ -3,7 +3,7 @@ import { isCutOff } from "../actions/connection.js";
 import { driverOf } from "../actions/drivers.js";
 import { isGoodNews } from "../actions/notice-causes.js";
 import { lossBefore, shownNotices } from "../actions/notices.js";
-import { tillRide } from "../actions/till.js";
+import { checkoutRide } from "../actions/checkout.js";
 import { doubtOf } from "../actions/which-car.js";
 import { explained, fromNode } from "../from-node.js";
 import { withCommands, withPlates } from "../marks.js";
@@ -69,7 +69,7 @@ function worded(notice) {
 /** A driver is not called away from a ride or a request, and nobody from a page about one ride. */
 function unsettled() {
   if (!["", "history"].includes(state.page) || (isDriver() && isOpen(state.ride))) return null;
-  const shown = isDriver() ? tillRide()?.ride : state.ride;
+  const shown = isDriver() ? checkoutRide()?.ride : state.ride;
   return unsettledRow(state.page ? undefined : shown?.ride_id);
 }
 

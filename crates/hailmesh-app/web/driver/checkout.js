@@ -1,4 +1,4 @@
-// The till: a ride's sum, toll and total, their correction and the payment, on one screen.
+// The checkout: a ride's sum, toll and total, their correction and the payment, on one screen.
 import { isPaid, movementsOf, toRefund } from "../account.js";
 import { act, openPage } from "../actions.js";
 import { isCutOff } from "../actions/connection.js";
@@ -27,32 +27,32 @@ import { ownCar } from "./on-map.js";
 import { cancelButton, declinedBill, driveOn, endAlone, place, riderTroubles } from "./pieces.js";
 import { requestStrip } from "./request.js";
 import { isOff } from "./tap-guard.js";
-import { closeKeypad, entryForm, isAtBooth, isTyping, mayLeaveKeypad, sumButtons } from "./till-entry.js";
+import { closeKeypad, entryForm, isAtBooth, isTyping, mayLeaveKeypad, sumButtons } from "./checkout-entry.js";
 
 /** @import { RideJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
-/** @import { TillRide } from "./till-entry.js" */
+/** @import { CheckoutRide } from "./checkout-entry.js" */
 
 /**
- * @param {TillRide} record
+ * @param {CheckoutRide} record
  * @returns {Screen}
  */
-export function tillScreen(record) {
+export function checkoutScreen(record) {
   const { ride, payment, details } = record;
   const isPresent = state.ride?.ride_id === ride.ride_id;
   const next = isPresent ? state.nextRide : state.ride;
   const request = next?.state === "requested" ? next : null;
   const typing = isTyping(record);
-  // A request appears below the till's buttons and moves none of them, so it does not start their tap guard again.
+  // A request appears below the checkout's buttons and moves none of them, so it does not start their tap guard again.
   const moment = [typing, ride.total, details?.correction?.asked, payment?.rest, payment?.account?.balance];
-  const disabled = isOff(`till ${ride.ride_id} ${JSON.stringify(moment)}`);
+  const disabled = isOff(`checkout ${ride.ride_id} ${JSON.stringify(moment)}`);
   const hasUnread = isPresent && state.messages && unread(ride, state.messages) > 0;
   const title = titleOf(record);
   return {
     mayBeAboard: true,
     things: { cars: ownCar() },
     onback: typing && mayLeaveKeypad(record) ? closeKeypad : undefined,
-    role: { class: "sheet till" },
+    role: { class: "sheet checkout" },
     sheet: [
       h("div", { class: "stack" }, isOpen(ride) && riderTroubles(ride)),
       h(
@@ -87,11 +87,11 @@ export function tillScreen(record) {
 
 /**
  * The agreed fare is owed without a further signature; a toll is not.
- * @param {TillRide} record
+ * @param {CheckoutRide} record
  */
 const awaitsSignature = record => isOpen(record.ride) && (!record.payment || presentEnding(record.ride).toll > 0);
 
-/** @param {TillRide} record */
+/** @param {CheckoutRide} record */
 function titleOf(record) {
   const { ride, payment } = record;
   if (isBillDeclined(ride)) return declinedBill(ride);
@@ -111,7 +111,7 @@ function lossNote(next) {
   return Boolean(isLost) && h("p", { class: "drive-warning", role: "status" }, t("Your next ride is cancelled"));
 }
 
-/** @type {(record: TillRide, next: RideJson | null, disabled: boolean) => unknown} */
+/** @type {(record: CheckoutRide, next: RideJson | null, disabled: boolean) => unknown} */
 function wayOut(record, next, disabled) {
   const { ride, payment } = record;
   if (isBillDeclined(ride)) return driveOn(ride);
@@ -132,7 +132,7 @@ async function leave(ride, next) {
   collect(null);
 }
 
-/** @type {(record: TillRide, next: RideJson | null, disabled: boolean) => unknown} */
+/** @type {(record: CheckoutRide, next: RideJson | null, disabled: boolean) => unknown} */
 function unpaidPart(record, next, disabled) {
   const { ride, payment, details } = record;
   if (!payment || awaitsSignature(record)) return tollPart(record, next, disabled);
@@ -149,7 +149,7 @@ function unpaidPart(record, next, disabled) {
   ];
 }
 
-/** @type {(record: TillRide, next: RideJson | null, disabled: boolean) => unknown} */
+/** @type {(record: CheckoutRide, next: RideJson | null, disabled: boolean) => unknown} */
 function tollPart(record, next, disabled) {
   const { ride, details } = record;
   const { toll, currency } = presentEnding(ride);
@@ -171,7 +171,7 @@ function tollPart(record, next, disabled) {
   ];
 }
 
-/** @type {(record: TillRide, next: RideJson | null, disabled: boolean) => unknown} */
+/** @type {(record: CheckoutRide, next: RideJson | null, disabled: boolean) => unknown} */
 function paidPart(record, next, disabled) {
   const { ride, payment, details } = record;
   const movements = movementsOf(payment);
@@ -192,7 +192,7 @@ function paidPart(record, next, disabled) {
   ];
 }
 
-/** @type {(record: TillRide, disabled: boolean) => unknown} */
+/** @type {(record: CheckoutRide, disabled: boolean) => unknown} */
 function correctPaymentButton({ ride, details }, disabled) {
   const onclick = () => openRidePage("payment", ride.ride_id, { kind: "payment", isCorrection: true });
   return isListed(details, "correct-payment", false) && h("button", { disabled, onclick }, t("Correct the payment"));

@@ -1,4 +1,4 @@
-// Which ride a driver's till shows. The till stays until the driver leaves it, or the car moves.
+// Which ride a driver's checkout shows. The checkout stays until the driver leaves it, or the car moves.
 import { isPaid, leftToPay, movementsOf, toRefund } from "../account.js";
 import { act, openPage } from "../actions.js";
 import { now } from "../backend.js";
@@ -15,15 +15,15 @@ import { owesSum } from "./unsettled.js";
 /** @import { Point, RideJson } from "../schema.js" */
 /** @import { BilledRide } from "../store.js" */
 
-/** A car that is so far from where its till opened has moved. The app takes no fix that may err by more. */
+/** A car that is so far from where its checkout opened has moved. The app takes no fix that may err by more. */
 const DEPARTURE_RADIUS_M = 100;
-/** How long the till of a car that stands shows a paid ride. */
+/** How long the checkout of a car that stands shows a paid ride. */
 const PAID_DISPLAY_MS = 600_000;
 
-/** @returns {BilledRide | undefined} the ended ride in the till */
-export function tillRide() {
+/** @returns {BilledRide | undefined} the ended ride in the checkout */
+export function checkoutRide() {
   const id = remembered("collecting");
-  return state.till && state.till.ride.ride_id === id ? state.till : unpaidRide(id);
+  return state.checkout && state.checkout.ride.ride_id === id ? state.checkout : unpaidRide(id);
 }
 
 /**
@@ -44,23 +44,23 @@ async function readBilled(id) {
 }
 
 /** @returns {Promise<() => void>} puts what was read into the store, unless the driver has acted since */
-export async function readTill() {
+export async function readCheckout() {
   const id = remembered("collecting");
-  const till = id ? await readBilled(id).catch(() => state.till) : null;
+  const checkout = id ? await readBilled(id).catch(() => state.checkout) : null;
   return () => {
-    if (id === remembered("collecting")) assign({ till });
+    if (id === remembered("collecting")) assign({ checkout });
   };
 }
 
 /** @param {{ ride: RideJson }} subject an ended ride */
-export const showInTill = ({ ride: { ride_id: id } }) =>
+export const showInCheckout = ({ ride: { ride_id: id } }) =>
   act(async () => {
-    assign({ till: await readBilled(id) });
+    assign({ checkout: await readBilled(id) });
     remember("collecting", id);
     openPage("");
   });
 
-/** The ride in the till, and where the car stood when the till began to show it. */
+/** The ride in the checkout, and where the car stood when the checkout began to show it. */
 let opening = { id: "", at: /** @type {Point | null} */ (null) };
 
 /**
@@ -77,7 +77,7 @@ function hasMoved({ ride_id: id, drop }, isSettled) {
 
 function closeWhenLeft() {
   const { ride, nextRide } = state;
-  const ended = tillRide();
+  const ended = checkoutRide();
   if (ended) {
     const isSettled = isPaid(ended.payment);
     if (hasMoved(ended.ride, isSettled) || (isSettled && isRequest(ride))) remember("collecting", null);

@@ -1,4 +1,4 @@
-// The sums of the till, and the keypad that makes a bill or a correction of them.
+// The sums of the checkout, and the keypad that makes a bill or a correction of them.
 import { sendBill } from "../actions/driver.js";
 import { proposeCorrection } from "../actions/record.js";
 import { refresh } from "../actions/refresh.js";
@@ -18,7 +18,7 @@ import { h } from "../view.js";
 /** @import { Entry } from "../ride/keypad.js" */
 /** @import { PaymentJson, RideDetailsJson, RideJson } from "../schema.js" */
 
-/** @typedef {{ ride: RideJson, payment: PaymentJson | null, details: RideDetailsJson | null }} TillRide */
+/** @typedef {{ ride: RideJson, payment: PaymentJson | null, details: RideDetailsJson | null }} CheckoutRide */
 
 /**
  * @typedef {object} Draft
@@ -33,7 +33,7 @@ let draft = { basis: "", entry: newEntry("", {}, ""), isShown: false, isAtBooth:
 
 /**
  * Each new bill, refusal or correction begins a new draft with its sums. The first has the toll of the booth.
- * @param {TillRide} record
+ * @param {CheckoutRide} record
  */
 function draftOf({ ride }) {
   const [id, { sum, toll, currency }] = [ride.ride_id, presentEnding(ride)];
@@ -46,7 +46,7 @@ function draftOf({ ride }) {
   return (draft = { basis, entry, isShown: false, isAtBooth: false });
 }
 
-/** @type {(record: TillRide, field: "sum" | "toll") => void} */
+/** @type {(record: CheckoutRide, field: "sum" | "toll") => void} */
 export function openKeypad(record, field) {
   const isAtBooth = field === "toll" && isOpen(record.ride) && !record.ride.total;
   Object.assign(draftOf(record), { isShown: true, isAtBooth });
@@ -59,19 +59,19 @@ export function closeKeypad() {
   redraw();
 }
 
-/** @param {TillRide} record */
+/** @param {CheckoutRide} record */
 export const isAtBooth = record => draftOf(record).isAtBooth && isOpen(record.ride);
 
 /**
  * A declined bill and a ride without a sum leave nothing else to show.
- * @param {TillRide} record
+ * @param {CheckoutRide} record
  */
 export const mayLeaveKeypad = ({ ride, details }) => !isBillDeclined(ride) && !(details && owesSum({ ride, details }));
 
-/** @param {TillRide} record */
+/** @param {CheckoutRide} record */
 export const isTyping = record => !mayLeaveKeypad(record) || draftOf(record).isShown;
 
-/** @param {TillRide} record */
+/** @param {CheckoutRide} record */
 export const typedToll = record => draftOf(record).entry.amounts.toll;
 
 /** @param {RideJson} ride */
@@ -85,7 +85,7 @@ const fixedSum = (label, text) => h("p", { class: "sum-tile" }, h("small", null,
 
 /**
  * The sum and the toll as they stand. A tap on either opens the keypad.
- * @type {(record: TillRide, disabled: boolean) => unknown}
+ * @type {(record: CheckoutRide, disabled: boolean) => unknown}
  */
 export function sumButtons(record, disabled) {
   const { ride, details } = record;
@@ -107,7 +107,7 @@ export function sumButtons(record, disabled) {
   );
 }
 
-/** @type {(record: TillRide, disabled: boolean) => unknown} */
+/** @type {(record: CheckoutRide, disabled: boolean) => unknown} */
 export function entryForm(record, disabled) {
   const { ride, details } = record;
   const { entry } = draftOf(record);
@@ -152,7 +152,7 @@ export function entryForm(record, disabled) {
   );
 }
 
-/** @type {(record: TillRide, isBill: boolean, total: number) => Promise<void>} the total is that of the node */
+/** @type {(record: CheckoutRide, isBill: boolean, total: number) => Promise<void>} the total is that of the node */
 function sendEntry({ ride }, isBill, total) {
   const [sent, { sum, toll }] = [draft, draft.entry.amounts];
   sent.entry.isUntouched = true;

@@ -1,6 +1,6 @@
 """A driver chooses the taximeter in the app, and bills rupiah with a toll. Both phones speak Indonesian.
 
-    python3 tests/web/till.py PROGRAM FOLDER BUNDLE PICTURES [SCENARIO]
+    python3 tests/web/checkout.py PROGRAM FOLDER BUNDLE PICTURES [SCENARIO]
 
 FOLDER holds town.map. Exits with 1 at the first thing that is wrong.
 """
@@ -24,7 +24,7 @@ def choose_taximeter(town):
     expect(driver.find("radio", "^Harga pasti")).to_be_checked()
     driver.press("^Argo", "radio")
     driver.reads("membayar sesuai argo")
-    driver.look("till-my-car")
+    driver.look("checkout-my-car")
     driver.page.close()
     node.stop()
     node.start()
@@ -49,10 +49,10 @@ def in_rupiah(town):
     rider.press("Pesan sekarang")
     driver.sees("button", "Saya sudah sampai")
     rider.sees("heading", "^Drivermu")
-    rider.look("till-waiting")
+    rider.look("checkout-waiting")
     driver.press("Saya sudah sampai")
     driver.page.get_by_label("Kode naik").fill(rider.page.get_by_role("status", name="Kode naik").inner_text())
-    driver.look("till-boarding")
+    driver.look("checkout-boarding")
     driver.press("Mulai perjalanan")
     driver.press("Selesaikan perjalanan")
 
@@ -60,12 +60,12 @@ def in_rupiah(town):
     expect(driver.find("textbox", "^Argo")).to_have_value("17.300")
     driver.reads(r"dari Rp\s17\.300")
     driver.fits_small(driver.find("button", "^000$"), driver.find("button", r"^Kirim tagihan: Rp\s17\.000"))
-    driver.look("till-rounded")
+    driver.look("checkout-rounded")
     driver.press("^Kirim tagihan")
     decline(rider, driver, r"17\.000")
     expect(driver.find("textbox", "^Argo")).to_have_value("17.000")
     driver.fits_small(driver.find("button", "^Kirim tagihan"))
-    driver.look("till-declined")
+    driver.look("checkout-declined")
     driver.type_sum(["1", "6", "000"])
     driver.press("^Kirim tagihan")
     decline(rider, driver, r"16\.000")
@@ -76,8 +76,8 @@ def in_rupiah(town):
     driver.press(r"^Kirim tagihan: Rp\s19\.000")
     parts = re.compile(r"Argometer Rp\s15\.000\s*Tol atau biaya tambahan Rp\s4\.000")
     expect(rider.page.locator("main")).to_contain_text(parts)
-    rider.look("till-bill")
-    driver.look("till-billed")
+    rider.look("checkout-bill")
+    driver.look("checkout-billed")
     ride = driver.ask("GET", "/v1/rides")["items"][0]["ride_id"]
     assert [bill["amount"] for bill in driver.ask("GET", f"/v1/rides/{ride}/details")["declined_bills"]] == [
         1_700_000,
@@ -86,12 +86,12 @@ def in_rupiah(town):
     rider.press("^Setuju")
     rider.sees("heading", r"Rp\s19\.000")
     expect(rider.page.locator("main")).to_contain_text(parts)
-    rider.look("till-pay")
+    rider.look("checkout-pay")
     driver.sees("button", "^Ada yang salah")
-    driver.look("till-collect")
+    driver.look("checkout-collect")
     driver.press("tunai")
     driver.sees("button", "^Koreksi pembayaran")
-    driver.look("till-paid")
+    driver.look("checkout-paid")
     day = node.json("earnings")["items"][0]
     assert day["by_taximeter"]["amount"] > day["taximeter_sum"]["amount"] == 1_500_000
     rider.press("^Struk")
@@ -101,7 +101,7 @@ def in_rupiah(town):
     driver.press("^Jumlahnya salah")
     driver.type_sum("14300")
     driver.reads(r"dari Rp\s18\.300")
-    driver.look("till-correction-rounded")
+    driver.look("checkout-correction-rounded")
     driver.press(r"Rp\s18\.000")
     driver.sees("heading", r"mengembalikan Rp\s1\.000")
 

@@ -1,4 +1,4 @@
-//! How many cars a firm needs, from its own files. Those in `own_firm` are made up.
+//! How many cars a taxi company needs, from its own files. Those in `own_firm` are made up.
 
 mod columns;
 mod drawn_firms;

@@ -209,7 +209,7 @@ fn a_clock_step_within_the_tolerance_drops_no_search_and_no_request() {
         let deciding = Deciding::start(role);
         deciding.step(offset);
         deciding.as_driver(&["ride", "accept", &deciding.ride]);
-        deciding.request.wait_stdout(|line| line.contains("is firm"));
+        deciding.request.wait_stdout(|line| line.contains("is confirmed"));
         let ride = deciding.place.wait_state(&deciding.place.home("driver"), &deciding.ride, "en_route");
         assert!(ride["agreement"].is_string(), "{role} {offset}: {ride}");
         assert_eq!(deciding.place.newest(&deciding.place.home("rider"))["agreement"], ride["agreement"]);

@@ -94,7 +94,7 @@ fn a_rider_is_asked_about_a_dear_car_that_has_no_other_to_compare() {
     place.wait_offer(&place.home("rider"));
     let home = text(&place.home("rider"));
     for (answer, wait, result) in
-        [("n", "3s", "add --max-fare 900.00USD"), ("y", "60s", "is firm: 900.00 USD")]
+        [("n", "3s", "add --max-fare 900.00USD"), ("y", "60s", "is confirmed: 900.00 USD")]
     {
         let request =
             format!("{} --home {home} ride request --from {FROM} --to {TO} --wait {wait}", text(&program()));

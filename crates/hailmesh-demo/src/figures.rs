@@ -18,7 +18,7 @@ pub struct Report {
     pub drivers: usize,
     /// Of those, riders.
     pub riders: usize,
-    /// Rides that became firm.
+    /// Rides that became confirmed.
     pub rides_settled: u32,
     /// Rides that were completed.
     pub rides_completed: u32,

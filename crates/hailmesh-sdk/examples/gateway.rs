@@ -1,4 +1,4 @@
-//! A taxi firm's gateway: a node for each car, and the firm's books. One test runs it on loopback and in a city, and
+//! A taxi company's gateway: a node for each car, and the taxi company's books. One test runs it on loopback and in a city, and
 //! another gives it a shift among simulated riders while `explore` crashes it.
 
 use std::collections::BTreeMap;
@@ -11,10 +11,10 @@ use tokio::task::JoinSet;
 
 type Outcome = Result<(), Box<dyn std::error::Error>>;
 
-/// The firm's database: the latest entry of each job in the cars' feeds.
+/// The taxi company's database: the latest entry of each job in the cars' feeds.
 type Books = Arc<Mutex<BTreeMap<RideId, FeedEntry>>>;
 
-/// The firm takes no ride whose pickup is farther.
+/// The taxi company takes no ride whose pickup is farther.
 const PICKUP_MAX: Duration = Duration::from_secs(480);
 
 /// The application. It knows nothing of cities.
@@ -161,7 +161,7 @@ async fn drive(city: OpenCity, job: Job) -> Result<(), Error> {
     job.complete_with(Completion { dist_m, ..Completion::default() }).await
 }
 
-/// Lets the firm's people drive its jobs. A job fails when its rider cancels.
+/// Lets the taxi company's people drive its jobs. A job fails when its rider cancels.
 async fn work(city: OpenCity, mut jobs: mpsc::UnboundedReceiver<Job>) -> Outcome {
     let mut drivers = JoinSet::new();
     while let Some(job) = jobs.recv().await {
@@ -191,7 +191,7 @@ pub(crate) async fn a_shift(city: OpenCity) -> Outcome {
     tokio::time::sleep(Duration::from_secs(1_200)).await;
 
     let books = books.lock().expect("no panic");
-    assert!(books.values().any(|entry| entry.signed.is_some()), "the firm has earned nothing");
+    assert!(books.values().any(|entry| entry.signed.is_some()), "the taxi company has earned nothing");
     let completed = books.values().filter(|entry| entry.state == RideState::Completed).count();
     city.check_report(move |report| {
         assert_eq!(completed, report.by_rule()["application"].rides, "the books have every ride");

@@ -1,4 +1,4 @@
-"""A taxi firm's backend: python3 backend.py URL TOKEN_FILE TRACKERS.json BOOKS.sqlite"""
+"""A taxi company's backend: python3 backend.py URL TOKEN_FILE TRACKERS.json BOOKS.sqlite"""
 
 import json
 import sqlite3

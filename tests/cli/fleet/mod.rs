@@ -1,4 +1,4 @@
-//! `hailmesh fleet`, as a firm's backend uses it.
+//! `hailmesh fleet`, as a taxi company's backend uses it.
 
 mod backend;
 mod cars;

@@ -1,4 +1,4 @@
-//! Random firms, whose answers are compared with a minimum fleet that this test computes by itself.
+//! Random taxi companies, whose answers are compared with a minimum fleet that this test computes by itself.
 
 use std::fmt::Write as _;
 use std::ops::Range;

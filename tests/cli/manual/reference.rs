@@ -255,7 +255,7 @@ fn the_page_of_errors_is_current() {
     });
     let blocks = [
         "# Error codes\n\nScripts and programs should decide by these codes, whose meanings never change. The \
-         texts may be reworded. In them, a *firm* ride is a confirmed one, and the *desk* is a co-op's booking \
+         texts may be reworded. In them, the *desk* is a co-op's booking \
          service. The [glossary](glossary.md) explains the other terms.\n\n## Exit codes\n\nEvery `hailmesh` command ends with one of these codes."
             .to_owned(),
         table(["code", "meaning"], exits.into_iter()),

@@ -17,7 +17,7 @@ const SETTLING_TIME_MAX: Duration = Duration::from_secs(7 * 24 * 3_600);
 /// A shorter silence of the desk is no reason for a warning.
 const SILENCE_MIN: Duration = Duration::from_secs(30);
 
-/// By so long before the pickup, a desk whose clock is right has a firm car or is searching.
+/// By so long before the pickup, a desk whose clock is right has a confirmed car or is searching.
 const DISPATCH_LEAD_TIME: Duration = Duration::from_secs(600);
 
 /// Maximum number of rides of one booking. The desk replaces a car three times.

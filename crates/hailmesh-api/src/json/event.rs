@@ -90,7 +90,7 @@ pub(crate) enum EventFields {
         #[schema(value_type = MessageSchema, required = false)]
         message: Option<Message>,
     },
-    /// The other side of a firm ride has told something that the ride shows now: where it is, the exact pickup,
+    /// The other side of a confirmed ride has told something that the ride shows now: where it is, the exact pickup,
     /// who waits there, the destination, or the vehicle.
     Seen {
         ride_id: String,

@@ -171,7 +171,7 @@ pub(crate) fn state_json(
     }
 }
 
-/// Whether a search has ended or has found a firm ride.
+/// Whether a search has ended or has found a confirmed ride.
 pub(crate) fn over_or_firm(ride: &RideView) -> bool {
     !matches!(ride.state, RideState::Requested | RideState::Held | RideState::Committed)
 }

@@ -176,7 +176,7 @@ pub(crate) async fn cancel(
 ) -> Result<Json<BookingJson>, Problem> {
     let desk = riders_desk(&app)?;
     if desk.booking(id)?.live.silent_since.is_none() {
-        // The ride may have become firm while the device slept.
+        // The ride may have become confirmed while the device slept.
         desk.refresh().await;
     }
     let due =

@@ -46,7 +46,7 @@ pub(crate) async fn list(
     }))
 }
 
-/// Sends a message to the other side, from when the ride is firm until a day after its end. The node retries until the
+/// Sends a message to the other side, from when the ride is confirmed until a day after its end. The node retries until the
 /// message is acknowledged.
 #[utoipa::path(post, path = "/v1/rides/{id}/messages", tag = "rides", params(("id" = String, Path, description = "Ride id")), request_body = SayJson,
     responses((status = 200, body = MessagesJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Too early, too late or too many, or the other side's node takes no messages")))]

@@ -71,7 +71,7 @@ pub(crate) async fn start_sharing(
     Ok(Json(LiveLinkJson { url: Some(app.account.sites().start_sharing(ride, site).await?) }))
 }
 
-/// Returns a text to forward to the passenger of a firm ride. It makes the live link, if a site takes one.
+/// Returns a text to forward to the passenger of a confirmed ride. It makes the live link, if a site takes one.
 #[utoipa::path(post, path = "/v1/rides/{id}/passenger-text", tag = "rides", params(("id" = String, Path, description = "Ride id")),
     responses((status = 200, body = PassengerTextJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not a rider, or no car is coming")))]
 pub(crate) async fn passenger_text(
@@ -81,7 +81,7 @@ pub(crate) async fn passenger_text(
     app.account.require_rider()?;
     let is_coming =
         |view: &RideView| matches!(view.state, RideState::Firm | RideState::EnRoute | RideState::Arrived);
-    // The vehicle is told a moment after the ride is firm.
+    // The vehicle is told a moment after the ride is confirmed.
     let view =
         app.node.wait_ride(ride, |view| view.vehicle.is_some() || !is_coming(view), ANSWER_TIMEOUT).await?;
     let view = view.ok_or(Refusal::UnknownRide { ride })?;

@@ -25,9 +25,9 @@ use crate::schemas::{
     RideJson, RideRequestJson,
 };
 
-/// Sets the position of this node. `share` says whether the driver of a rider's firm ride
+/// Sets the position of this node. `share` says whether the driver of a rider's confirmed ride
 /// sees it (P8.10), until that ride ends. Without `share` that stays unchanged; the default
-/// is no. The rider of a firm ride always sees the driver's position.
+/// is no. The rider of a confirmed ride always sees the driver's position.
 #[utoipa::path(put, path = "/v1/position", tag = "offers", request_body = PositionJson, responses(
     (status = 200, body = DoneJson),
     (status = 409, description = "`share` is for riders", body = Problem),
@@ -56,7 +56,7 @@ pub(crate) async fn position(
     Ok(Json(DoneJson {}))
 }
 
-/// Stops showing this rider's position to the driver of a firm ride (P8.10).
+/// Stops showing this rider's position to the driver of a confirmed ride (P8.10).
 #[utoipa::path(delete, path = "/v1/position", tag = "offers", responses(
     (status = 200, body = DoneJson),
     (status = 409, description = "This is for riders", body = Problem)
@@ -167,7 +167,7 @@ async fn quoted(app: &App, trip: RideOrder) -> Result<QuotesJson, Problem> {
     Ok(QuotesJson { fallback, ..quotes_json(&answer, own.map(|hour| hour.currency)) })
 }
 
-/// Requests a ride. With `wait` the answer comes when the ride is firm or the search has ended; otherwise at once. A
+/// Requests a ride. With `wait` the answer comes when the ride is confirmed or the search has ended; otherwise at once. A
 /// person must watch such a ride: a backend should use `PUT /v1/orders/{order_key}`.
 #[utoipa::path(post, path = "/v1/rides", tag = "rides", request_body = RideRequestJson,
     params(WaitQuery, ("Idempotency-Key" = String, Header, description = "The same key and body again give the same ride, until a day after its end")),

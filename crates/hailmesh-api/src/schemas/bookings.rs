@@ -170,7 +170,7 @@ pub struct BookingJson {
     pub usual_fare: Option<Money>,
     /// The highest fare without waiting.
     pub max_fare: Option<Money>,
-    /// The fare of the promised or firm car; at the end what is owed, which may be a fee.
+    /// The fare of the promised or confirmed car; at the end what is owed, which may be a fee.
     pub fare: Option<Money>,
     /// What `fare` means once the booking has ended: `agreed`, `correction` (both sides have signed it in place of an
     /// earlier ending), `claim` (it is unsigned) or `estimate` (the driver has stated no sum). It is absent if the
@@ -202,7 +202,7 @@ pub struct BookingJson {
     pub boarding_secret: Option<String>,
     /// The promised car, or the one that comes.
     pub vehicle: Option<VehicleJson>,
-    /// The name on the card of the firm driver.
+    /// The name on the card of the confirmed driver.
     pub driver_name: Option<String>,
     /// The telephone number of the booking's driver.
     pub driver_phone: Option<String>,
@@ -310,7 +310,7 @@ pub struct PromiseJson {
     /// The promise's booking.
     #[serde(flatten)]
     pub booking: OpenBookingJson,
-    /// `pending` or `withdrawing` (the desk has not answered), `promised`, `kept` (it is a firm ride), `taken`
+    /// `pending` or `withdrawing` (the desk has not answered), `promised`, `kept` (it is a confirmed ride), `taken`
     /// (another was first), `refused`, `withdrawn`, `lapsed`, `cancelled` or `unknown` (the desk has lost the booking).
     pub state: String,
     /// From then on the driver must be online and free.

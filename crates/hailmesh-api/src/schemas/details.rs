@@ -104,7 +104,7 @@ pub struct RideDetailsJson {
     /// The corrections of the ride's ending.
     #[serde(default)]
     pub correction: CorrectionJson,
-    /// The cars that were firm for a rider's ride, beside the one that it shows.
+    /// The cars that were confirmed for a rider's ride, beside the one that it shows.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub other_cars: Vec<OtherCarJson>,
     /// Whether the user should be asked if the ride has ended.

@@ -9,9 +9,9 @@ use super::{AreaJson, Code, EventJson, FeedEntryJson, LaggedJson, Money, Profile
 /// A car of a fleet.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct CarJson {
-    /// The firm's name for the car.
+    /// The taxi company's name for the car.
     pub car: String,
-    /// `free`, `held` or `firm` as for a driver; `paused` without a fresh position; `offline` if the firm has ended the
+    /// `free`, `held` or `firm` as for a driver; `paused` without a fresh position; `offline` if the taxi company has ended the
     /// shift; `failed` if the car does not run. Later releases may add values.
     pub state: String,
     /// Whether riders can find the car now.
@@ -37,7 +37,7 @@ pub struct CarsJson {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct FixJson {
-    /// The firm's name for the car.
+    /// The taxi company's name for the car.
     pub car: String,
     /// Degrees north.
     #[schema(minimum = -90, maximum = 90)]

@@ -53,7 +53,7 @@ pub struct PassengerTextJson {
     pub boarding_code: String,
     /// The boarding code as 26 characters, which work while the booker's node is off.
     pub boarding_secret: Option<String>,
-    /// A link that shows the car to anyone who opens it. Null before the ride is firm, and if no site takes it.
+    /// A link that shows the car to anyone who opens it. Null before the ride is confirmed, and if no site takes it.
     pub live_link: Option<String>,
 }
 

@@ -97,7 +97,7 @@ impl From<Place> for Point {
     }
 }
 
-/// The position of this node, and whether the other side of a firm ride may see it.
+/// The position of this node, and whether the other side of a confirmed ride may see it.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({"lat": 40.758, "lon": -73.9855, "share": true}))]
@@ -111,7 +111,7 @@ pub struct PositionJson {
     /// Whether the position is certainly right, as in a `Point`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub sure: bool,
-    /// For riders: whether the driver of the firm ride sees the position.
+    /// For riders: whether the driver of the confirmed ride sees the position.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub share: Option<bool>,
 }
@@ -126,7 +126,7 @@ pub struct Money {
     pub currency: String,
 }
 
-/// The rider, shown to the driver once the ride is firm.
+/// The rider, shown to the driver once the ride is confirmed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ContactJson {
     /// Name.

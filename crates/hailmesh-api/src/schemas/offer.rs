@@ -76,7 +76,7 @@ fn minor_units<'de, D: Deserializer<'de>>(input: D) -> Result<Option<u32>, D::Er
     Option::deserialize(input).map_err(|_| D::Error::custom(expected))
 }
 
-/// The vehicle, shown to a rider once the ride is firm. In a change, missing fields stay unchanged.
+/// The vehicle, shown to a rider once the ride is confirmed. In a change, missing fields stay unchanged.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct VehicleJson {
@@ -171,6 +171,6 @@ pub struct ProfileJson {
     /// by at most this, the driver makes a counter-offer at that limit.
     #[schema(maximum = 1000)]
     pub discount: Option<u16>,
-    /// The vehicle, which the rider sees once the ride is firm.
+    /// The vehicle, which the rider sees once the ride is confirmed.
     pub vehicle: Option<VehicleJson>,
 }

@@ -82,7 +82,7 @@ pub struct CorrectionJson {
     pub before: Option<Money>,
 }
 
-/// A car that was firm for a ride, and is not the one that the ride shows.
+/// A car that was confirmed for a ride, and is not the one that the ride shows.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct OtherCarJson {

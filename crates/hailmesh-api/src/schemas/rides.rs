@@ -285,7 +285,7 @@ pub struct RideJson {
     pub tariff: Option<TariffJson>,
     /// Remaining time to the pickup; null once the car is there.
     pub eta_ms: Option<u64>,
-    /// Time from the first request until the ride was firm.
+    /// Time from the first request until the ride was confirmed.
     pub settle_ms: Option<u64>,
     /// Number of drivers asked.
     pub asked: u32,
@@ -295,7 +295,7 @@ pub struct RideJson {
     /// The boarding code as 26 characters, for a QR code.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub boarding_secret: Option<String>,
-    /// Exact pickup. A driver sees it half a second after the ride is firm, when that is `en_route`.
+    /// Exact pickup. A driver sees it half a second after the ride is confirmed, when that is `en_route`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pickup: Option<Point>,
     /// Exact destination.

@@ -6,7 +6,7 @@ use crate::story::Party;
 
 const ITINERARY: &str = "/v1/rides/{id}/itinerary";
 
-/// Goes on with a firm ride whose driver decides by hand.
+/// Goes on with a confirmed ride whose driver decides by hand.
 pub(crate) async fn story<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
     let (id, theirs) = (&rider.ride_in(&["en_route"]).await, &driver.ride_in(&["en_route"]).await);
     let stop = json!({ "lat": 40.765, "lon": -73.98, "label": "Pharmacy" });

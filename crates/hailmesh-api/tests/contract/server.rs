@@ -391,7 +391,7 @@ async fn an_offer_can_be_changed_and_withdrawn() {
     assert!(detail.contains("per_km") && !detail.contains("base"), "{detail}");
     let moved = driver.call(Method::PUT, "/v1/position").json(&json!({ "lat": 40.75, "lon": -73.98 }));
     assert_eq!(moved.send().await.unwrap().status(), StatusCode::OK);
-    // The rider of a firm ride always sees the driver, so only riders can set `share`.
+    // The rider of a confirmed ride always sees the driver, so only riders can set `share`.
     let shared = json!({ "lat": 40.75, "lon": -73.98, "share": true });
     let refused = driver.call(Method::PUT, "/v1/position").json(&shared).send().await.unwrap();
     assert_eq!(problem(refused).await.code, Code::WrongRole);

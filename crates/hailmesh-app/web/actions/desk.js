@@ -83,7 +83,7 @@ function noteBoard({ items, followed = {} }) {
   listed = new Set([...items, ...desk.promises].map(one => one.booking_id));
 }
 
-/** The desk learns of a firm ride a moment after its driver. */
+/** The desk learns of a confirmed ride a moment after its driver. */
 function readerIntervalMs() {
   const { ride, itinerary } = state;
   if (!isUnderWay(ride) || !itinerary?.pickup_at || riderFollows(ride?.agreement) !== undefined) return Infinity;

@@ -21,7 +21,7 @@ const meaning = kind =>
     REQUEST: t("the rider asks"),
     ACCEPT: t("binds the driver"),
     CONFIRM: t("binds the rider"),
-    ACK: t("the ride is firm"),
+    ACK: t("the ride is confirmed"),
   })[kind];
 
 /** @param {number} ms since 1970 */

@@ -1,4 +1,4 @@
-//! A simulated driver: moves around until a ride becomes firm, and then drives it.
+//! A simulated driver: moves around until a ride becomes confirmed, and then drives it.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -266,7 +266,7 @@ async fn ask_for_code(node: &NodeHandle, ride: RideId) -> Option<String> {
     }
 }
 
-/// The ride of a driver that has just become firm.
+/// The ride of a driver that has just become confirmed.
 fn firm_ride(event: &NodeEvent) -> Option<RideId> {
     match event {
         NodeEvent::Market(Update::Ride { ride, state: RideState::Firm, .. }) => Some(*ride),

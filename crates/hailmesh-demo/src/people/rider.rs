@@ -200,7 +200,7 @@ impl SimulatedRider {
         outcome
     }
 
-    /// Waits for the end of a search, and returns the firm ride.
+    /// Waits for the end of a search, and returns the confirmed ride.
     async fn find_car(&self, ride: RideId) -> Result<RideView, String> {
         let has_ended = |view: &RideView| {
             !matches!(view.state, RideState::Requested | RideState::Held | RideState::Committed)

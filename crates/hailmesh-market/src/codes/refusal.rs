@@ -58,7 +58,7 @@ refusals! {
         DriverCannotRequest = "driver_cannot_request" =>
             WrongRole.says("this node drives: rides are requested from a rider node"),
         DriverAlwaysShares = "driver_always_shares" =>
-            WrongRole.says("a driver's position goes to the rider of a firm ride by itself"),
+            WrongRole.says("a driver's position goes to the rider of a confirmed ride by itself"),
         DriversOnly = "drivers_only" => WrongRole.says("this is for the driver: this node rides"),
         RidersOnly = "riders_only" => WrongRole.says("this is for the rider: this node drives"),
         DriversNote = "drivers_note" => WrongRole.says("only the driver can say that"),

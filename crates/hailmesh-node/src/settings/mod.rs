@@ -235,7 +235,7 @@ pub struct DriverSettings {
     pub periods: Option<(WrittenPeriods, String)>,
     /// What a ride costs.
     pub tariff: TariffSettings,
-    /// The vehicle, which the rider sees once the ride is firm.
+    /// The vehicle, which the rider sees once the ride is confirmed.
     pub vehicle: VehicleSettings,
 }
 
@@ -356,7 +356,7 @@ impl TariffSettings {
     }
 }
 
-/// The vehicle, which the rider sees once the ride is firm.
+/// The vehicle, which the rider sees once the ride is confirmed.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct VehicleSettings {
@@ -399,7 +399,7 @@ pub struct RiderSettings {
     /// first (P5.13).
     #[serde(deserialize_with = "lenient::flag")]
     pub open: bool,
-    /// Whether the driver of a firm ride sees the position of this rider (P8.10).
+    /// Whether the driver of a confirmed ride sees the position of this rider (P8.10).
     #[serde(deserialize_with = "lenient::flag")]
     pub share_position: bool,
     /// Whether the node changes to a nearer car that costs no more while the first one is on its way and
@@ -562,7 +562,7 @@ timer_settings! {
     confirm_retry_max_ms: confirm_retry_max,
     /// How long a rider stays committed without an ACK, 2,000 to 30,000.
     doubt_ms: doubt,
-    /// STATUS period while firm.
+    /// STATUS period while confirmed.
     status_ms: status,
     /// Silence after which either side may end the ride without blame, at least 3 STATUS
     /// periods.
@@ -581,7 +581,7 @@ timer_settings! {
     offer_refresh_ms: offer_refresh,
     /// Greatest random delay before a changed offer is published.
     offer_change_ms: offer_change,
-    /// Greatest random delay before an offer is withdrawn when a ride is firm.
+    /// Greatest random delay before an offer is withdrawn when a ride is confirmed.
     withdraw_ms: withdraw,
     /// 0: no node waits for a better match. With any other value up to 600,000, nodes wait for their turns.
     turnover_ms: turnover,

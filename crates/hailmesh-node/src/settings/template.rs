@@ -252,7 +252,7 @@ const PLAIN: &[Key] = &[
     key(
         "driver.vehicle.plate",
         None,
-        "Number plate, at most 16 characters; shown to the rider once the ride is firm.",
+        "Number plate, at most 16 characters; shown to the rider once the ride is confirmed.",
     ),
     key("driver.vehicle.model", None, "Make and model, at most 32 characters; shown at the same time."),
     key("driver.vehicle.colour", None, "Colour, at most 16 characters; shown at the same time."),
@@ -274,7 +274,7 @@ const PLAIN: &[Key] = &[
     key(
         "rider.share_position",
         None,
-        "Whether the driver of a firm ride sees the position of this rider; for one ride use `hailmesh ride share`.",
+        "Whether the driver of a confirmed ride sees the position of this rider; for one ride use `hailmesh ride share`.",
     ),
     key(
         "rider.change_car",

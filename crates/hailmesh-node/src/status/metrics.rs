@@ -93,7 +93,7 @@ impl Metrics {
         ours.register("handshakes", "Handshakes that ended, by how", metrics.handshakes.clone());
         ours.register(
             "settle_seconds",
-            "Time from the first REQUEST to firm, riders",
+            "Time from the first REQUEST to a confirmed ride, riders",
             metrics.settle.clone(),
         );
         ours.register("store_commit_seconds", "Time to make a batch durable", metrics.commit.clone());

@@ -182,7 +182,7 @@ impl DeskService {
         self.with_desk(|desk| desk.note_destination(id, to)).await
     }
 
-    /// Gives a firm ride its live link.
+    /// Gives a confirmed ride its live link.
     async fn share_ride(&self, account: &Account, booking: &Booking) -> Option<()> {
         let ride = booking.ride()?;
         if account.node().notes(ride).await.ok()?.live.is_none() {

@@ -1,4 +1,4 @@
-//! How many cars a firm needs, in its owner's words.
+//! How many cars a taxi company needs, in its owner's words.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -28,7 +28,7 @@
 //! Ties go to the older request, then to the car with the lower index in the fleet. A
 //! batch is the best *per batch*: no rule foresees a request, so none is best over time.
 //!
-//! An idle car stands, unless a firm's [`Operations`] return it.
+//! An idle car stands, unless a taxi company's [`Operations`] return it.
 //! With **+move** behind any of these names, every 20 s each car that
 //! has been idle for as long may set out toward a rider who has waited for 10 s without a
 //! car (`toward.rs` has the rule). It can be sent anywhere from the next junction on, and

@@ -17,7 +17,7 @@ pub const CALL_LEAD_MAX_MS: u64 = DRIVE_MAX.as_millis() as u64;
 const CALL_MARGIN_MS: u64 = 300_000;
 const DRIVE_MARGIN_DIVISOR: u64 = 5;
 const PLAN_INTERVAL_MS: u64 = 60_000;
-/// The maximum number of bookings in a plan. A firm with more within a few minutes has cars near all of them.
+/// The maximum number of bookings in a plan. A taxi company with more within a few minutes has cars near all of them.
 const PLANNED_BOOKINGS_MAX: usize = 256;
 /// The maximum number of cars whose drive to one booking is routed, the nearest.
 const ROUTED_CARS_MAX: usize = 8;

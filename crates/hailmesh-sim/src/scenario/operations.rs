@@ -1,4 +1,4 @@
-//! How a firm runs its cars, alike under every policy: shifts, bookings, hires, and when idle cars return.
+//! How a taxi company runs its cars, alike under every policy: shifts, bookings, hires, and when idle cars return.
 
 use hailmesh_types::{Period, Periods, Tariff};
 
@@ -22,7 +22,7 @@ pub struct Shift {
     pub length_ms: i64,
 }
 
-/// How a firm runs its cars. By default, cars always work and stay where their rides end, and no trip is booked.
+/// How a taxi company runs its cars. By default, cars always work and stay where their rides end, and no trip is booked.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Operations {

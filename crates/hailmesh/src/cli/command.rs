@@ -74,7 +74,7 @@ pub(crate) enum Command {
     /// Run a rider node, for `hailmesh ride` and other programs.
     #[command(after_help = RIDER_HELP)]
     Rider(RiderArgs),
-    /// Run many drivers in one process, behind one API for a taxi firm's backend.
+    /// Run many drivers in one process, behind one API for a taxi company's backend.
     Fleet(super::fleet::FleetArgs),
     /// Run a public node, through which others connect; it has no rides.
     Relay {

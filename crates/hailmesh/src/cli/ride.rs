@@ -68,7 +68,7 @@ Examples:
 /// What to do with a ride.
 #[derive(Debug, Subcommand)]
 pub(crate) enum RideCommand {
-    /// Request a ride and wait until it is confirmed (`firm`), or book one for later.
+    /// Request a ride and wait until it is confirmed, or book one for later.
     #[command(after_help = REQUEST_HELP)]
     Request {
         #[command(flatten)]

@@ -1,4 +1,4 @@
-//! `hailmesh ride request`: requests a ride and waits until it is firm.
+//! `hailmesh ride request`: requests a ride and waits until it is confirmed.
 
 use std::convert::Infallible;
 use std::io::{self, IsTerminal as _};
@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 use super::locate::{near, waypoint, waypoints};
 use super::prompt::{ask, confirm};
 use super::ride_action::details;
-use super::ride_words::{called, eta, is_firm, next_step, refusal, vehicle};
+use super::ride_words::{called, eta, is_confirmed, next_step, refusal, vehicle};
 use super::select_ride::SelectedRide;
 use super::{itinerary, late_car};
 use crate::cli::itinerary::{OrderArgs, PassengerArgs, StopArgs};
@@ -91,8 +91,8 @@ pub(super) async fn run(
         never = report_progress(&node, &begun.summary, limit.is_some(), out) => match never {},
         () = stop.next() => {
             let now = call_off(&node, &ride).await?;
-            if is_firm(&now.summary) {
-                out.remark("the ride was firm before the search could stop, and it goes on:");
+            if is_confirmed(&now.summary) {
+                out.remark("the ride was confirmed before the search could stop, and it goes on:");
                 firm(&node, &now, out).await?;
                 out.remark("if you do not want it: `hailmesh ride cancel`");
             } else {
@@ -103,7 +103,7 @@ pub(super) async fn run(
         }
     };
     let settled = if is_searching(&settled.summary) { call_off(&node, &ride).await? } else { settled };
-    if is_firm(&settled.summary) {
+    if is_confirmed(&settled.summary) {
         firm(&node, &settled, out).await?;
         if driver.is_some() && driver != settled.summary.counterparty {
             out.remark("the driver of your choice did not take the ride: this is the next one");
@@ -318,7 +318,7 @@ fn is_searching(ride: &RideSummary) -> bool {
     matches!(ride.state(), Some(RideState::Requested | RideState::Held | RideState::Committed))
 }
 
-/// Stops a search. If the ride has become firm in the meantime, it stays.
+/// Stops a search. If the ride has become confirmed in the meantime, it stays.
 async fn call_off(node: &Client, ride: &str) -> Result<RideJson, Failure> {
     let path = format!("/v1/rides/{ride}");
     let now: RideJson = node.get(&path).await?;
@@ -331,7 +331,7 @@ async fn call_off(node: &Client, ride: &str) -> Result<RideJson, Failure> {
     node.get(&path).await
 }
 
-/// The time to the pickup of a ride that has just become firm. An agreement may know only the car's cell, so the
+/// The time to the pickup of a ride that has just become confirmed. An agreement may know only the car's cell, so the
 /// command waits a moment for the driver's node to say the real drive.
 async fn pickup_eta_ms(node: &Client, ride: &RideJson) -> Option<u64> {
     let (until, mut latest) = (Instant::now() + EN_ROUTE_TIMEOUT, ride.clone());
@@ -347,7 +347,7 @@ async fn firm(node: &Client, ride: &RideJson, out: Output) -> Result<(), Failure
     let (summary, eta_ms) = (&ride.summary, pickup_eta_ms(node, ride).await);
     let found = SelectedRide::new(node.clone(), summary.clone(), None);
     let route = itinerary::of(&found).await?;
-    // The ride is firm all the same if this fails.
+    // The ride is confirmed all the same if this fails.
     let text: Option<PassengerTextJson> = if route.for_passenger {
         node.post(&found.path("passenger-text"), &json!({})).await.ok()
     } else {
@@ -382,7 +382,7 @@ async fn firm(node: &Client, ride: &RideJson, out: Output) -> Result<(), Failure
     let fare = output::with_period(fare, ride.period.as_deref());
     let eta = eta_ms.map_or_else(String::new, |ms| format!(", there in {}", eta(ms)));
     let settled = ride.settle_ms.map_or_else(String::new, |ms| format!(", settled in {ms} ms"));
-    out.line(format!("ride {} is firm: {most}{fare}{eta}{settled}", called(summary)))?;
+    out.line(format!("ride {} is confirmed: {most}{fare}{eta}{settled}", called(summary)))?;
     if ride.finishing_another_ride {
         out.line(super::ride_words::FINISHING)?;
     }

@@ -15,7 +15,7 @@ use serde_json::json;
 use super::here::position;
 use super::prompt::{ask, confirm};
 use super::ride_action::{details, post, post_sum, print_step};
-use super::ride_words::{balance, called, cost, is_firm, next_step, objections, row_of, state};
+use super::ride_words::{balance, called, cost, is_confirmed, next_step, objections, row_of, state};
 use super::select_ride::{self, SelectedRide};
 use super::sums::{agree_to_fee, sum_for};
 use super::{booking, change, correct, itinerary, late_car, notes, payment, receipt, request, show};
@@ -280,7 +280,7 @@ async fn accept(
         action = format!("accept?total={}", total.amount.minor());
     } else if before.summary.role() == Some(Role::Rider) {
         let ride = &before.summary;
-        let failure = Failure::failed(if is_firm(ride) {
+        let failure = Failure::failed(if is_confirmed(ride) {
             "the driver has not proposed a final fare yet".to_owned()
         } else {
             format!("ride {} is {}: no request or fare waits for an answer", called(ride), state(ride))
@@ -315,7 +315,7 @@ async fn counter(homes: &Homes, ride: &RideIdArg, fare: &str, out: Output) -> Re
     if out.json {
         return out.document(&after);
     }
-    out.line(format!("you have proposed {named}; if the rider agrees, the ride is firm"))
+    out.line(format!("you have proposed {named}; if the rider agrees, the ride is confirmed"))
 }
 
 async fn cancel(homes: &Homes, ride: &RideIdArg, agreed: Option<&str>, out: Output) -> Result<(), Failure> {
@@ -370,7 +370,7 @@ async fn share(homes: &Homes, ride: &RideIdArg, at: Option<Place>, out: Output) 
         called(&ride),
         match (at, after.sharing) {
             (Some(_), true) => "sees where the rider is",
-            (Some(_), false) => "will see where the rider is once the ride is firm",
+            (Some(_), false) => "will see where the rider is once the ride is confirmed",
             (None, _) => "gets no further positions",
         }
     ))

@@ -7,7 +7,9 @@ use hailmesh_types::Role;
 use hailmesh_wire::RideState;
 use serde::Serialize;
 
-use super::ride_words::{UNDELIVERED, bill_items, called, commands_for, cost, is_firm, next_step, state};
+use super::ride_words::{
+    UNDELIVERED, bill_items, called, commands_for, cost, is_confirmed, next_step, state,
+};
 use super::select_ride::{self, SelectedRide};
 use super::{itinerary, plan, unusual};
 use crate::client::{Client, CodedFailure};
@@ -159,7 +161,7 @@ fn unanswered(action: &str, after: &RideSummary) -> Result<(), Failure> {
             Exit::NoMatch,
             "the rider does not need your car any more, and has perhaps taken another: you are free again",
         )),
-        "accept" if !is_firm(after) && !after.is_open() => {
+        "accept" if !is_confirmed(after) && !after.is_open() => {
             Err(Failure::new(Exit::NoMatch, "the rider has not confirmed in time: you are free again"))
         }
         _ => Ok(()),

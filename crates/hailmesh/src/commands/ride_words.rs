@@ -30,6 +30,7 @@ pub(super) fn state(ride: &RideSummary) -> String {
 pub(super) fn state_in_words(state: &str, cancelled_by: Option<&str>) -> String {
     let by = cancelled_by.map_or_else(String::new, |side| format!(" by the {side}"));
     let state = match state {
+        "firm" => "confirmed",
         "arrived" => "at the pickup",
         "unknown" => "over, ending unknown",
         state => state,
@@ -37,8 +38,8 @@ pub(super) fn state_in_words(state: &str, cancelled_by: Option<&str>) -> String 
     format!("{}{by}", state.replace('_', " "))
 }
 
-/// Whether a ride is firm or further on its way to completion.
-pub(super) fn is_firm(ride: &RideSummary) -> bool {
+/// Whether a ride is confirmed or further on its way to completion.
+pub(super) fn is_confirmed(ride: &RideSummary) -> bool {
     use RideState::{Arrived, Completed, EnRoute, Firm, InProgress};
     matches!(ride.state(), Some(Firm | EnRoute | Arrived | InProgress | Completed))
 }

@@ -28,7 +28,7 @@ pub use self::plates::Plates;
 use crate::account::Account;
 use crate::error::Error;
 
-/// For how long a fix keeps its car on offer, unless the firm sets another time.
+/// For how long a fix keeps its car on offer, unless the taxi company sets another time.
 pub const FIX_TTL_DEFAULT: Duration = Duration::from_secs(30);
 /// Maximum number of cars, with those that are retired.
 const CARS_MAX: usize = 2_000;
@@ -86,7 +86,7 @@ impl Car {
         })
     }
 
-    /// The firm's name for the car.
+    /// The taxi company's name for the car.
     #[must_use]
     pub fn name(&self) -> &str {
         &self.name
@@ -263,7 +263,7 @@ impl Fleet {
         retiring.await.map_err(|_| NodeError::Stopped)?
     }
 
-    /// Fails while the fleet's journal takes no writes. The firm would not hear of a new ride then.
+    /// Fails while the fleet's journal takes no writes. The taxi company would not hear of a new ride then.
     ///
     /// # Errors
     /// Why the journal fails.
@@ -374,7 +374,7 @@ impl Fleet {
             Ok(account) => account,
             Err(why) => return car.fail(why),
         };
-        // A car without its feed or its plates would take rides that the firm never hears of.
+        // A car without its feed or its plates would take rides that the taxi company never hears of.
         let prepared = async {
             account.require_fresh_position(self.0.fix_ttl).await?;
             account.orders().await.feed_id().await?;

@@ -1,4 +1,4 @@
-//! A taxi firm's backend with planted bugs. Three cars carry simulated riders, and the firm pays each signed fare out.
+//! A taxi company's backend with planted bugs. Three cars carry simulated riders, and the taxi company pays each signed fare out.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -108,7 +108,7 @@ impl Figures {
         let Sizes { request, accept, confirm, ack } = self.sizes;
         println!("\n{transport}, {store} store on both sides");
         Times::head();
-        self.settle.print("settlement, request to firm");
+        self.settle.print("handshake, request to confirmed");
         self.bare.print("bare exchange of the same sizes");
         self.bare_pair.print("two of them in a row");
         if *store == "sqlite" {
@@ -120,22 +120,22 @@ impl Figures {
         println!("rides that took more than one REQUEST: {}", self.again);
     }
 
-    /// The limit for a settlement without a disk: 5 ms, and three times two bare exchanges.
+    /// The limit for a handshake without a disk: 5 ms, and three times two bare exchanges.
     fn limit_ms(&self) -> f64 {
         (6.0 * self.bare.ms(0.5)).min(5.0)
     }
 
     fn judge_memory(&self) {
-        judge("settlement p50", self.settle.ms(0.5), 5.0, "ms");
+        judge("handshake p50", self.settle.ms(0.5), 5.0, "ms");
         let ratio = self.settle.ms(0.5) / (2.0 * self.bare.ms(0.5));
-        judge("settlement p50 / (2 x bare exchange p50)", ratio, 3.0, "");
+        judge("handshake p50 / (2 x bare exchange p50)", ratio, 3.0, "");
     }
 
     /// With a disk the limit rises by four syncs. The same applies to the stricter limit,
     /// the measured time with the memory store in this run.
     fn judge_sqlite(&self, memory_ms: f64) {
         let (found, syncs) = (self.settle.ms(0.5), 4.0 * self.fsync.ms(0.5));
-        judge("settlement p50, limit without a disk + 4 x fsync p50", found, self.limit_ms() + syncs, "ms");
+        judge("handshake p50, limit without a disk + 4 x fsync p50", found, self.limit_ms() + syncs, "ms");
         judge("the same, found without a disk + 4 x fsync p50", found, memory_ms + syncs, "ms");
     }
 }
@@ -157,7 +157,7 @@ impl Sizes {
             let mut found = receipt.statements.iter().filter(|bytes| {
                 AnyStatement::decode(bytes.to_vec()).is_ok_and(|statement| statement.kind() == kind)
             });
-            let frame = Frame::statement(found.next().expect("a settled ride has all of them"));
+            let frame = Frame::statement(found.next().expect("a confirmed ride has all of them"));
             with.into_iter().fold(frame, Frame::with).encode().len()
         };
         let pickup = PickupPlace {

@@ -176,10 +176,10 @@ fn summary(report: &Report, out: Output) -> Result<(), Failure> {
     let settle = &report.settle_ms;
     out.line("")?;
     out.line(format!(
-        "{} rides settled, {} completed, {} receipts verified on both sides, {} double bookings",
+        "{} rides agreed, {} completed, {} receipts verified on both sides, {} double bookings",
         report.rides_settled, report.rides_completed, report.receipts_verified, report.double_bookings
     ))?;
-    out.line(format!("settled in p50 {} ms, p95 {} ms, p99 {} ms", settle.p50, settle.p95, settle.p99))?;
+    out.line(format!("agreed in p50 {} ms, p95 {} ms, p99 {} ms", settle.p50, settle.p95, settle.p99))?;
     let gossip = &report.gossip;
     out.line(format!(
         "gossip: {} messages, {} bytes a node and second, delivered in p50 {} ms, p99 {} ms",

@@ -269,7 +269,7 @@ pub(crate) struct SimScaleArgs {
     /// Number of nodes, drivers and riders together, 10 to 10000000; several with commas.
     #[arg(long, value_name = "N,…", env = "HAILMESH_SIM_NODES", value_delimiter = ',', default_value = "1000,10000,100000", value_parser = clap::value_parser!(u32).range(10..=10_000_000))]
     pub nodes: Vec<u32>,
-    /// Minutes of demand, 1 to 60; two more let the last rides settle.
+    /// Minutes of demand, 1 to 60; two more let the last searches finish.
     #[arg(long, value_name = "MINUTES", env = "HAILMESH_SIM_MINUTES", default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..=60))]
     pub minutes: u32,
     /// Seed of the cities and of the runs.

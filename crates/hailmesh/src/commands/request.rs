@@ -381,8 +381,8 @@ async fn firm(node: &Client, ride: &RideJson, out: Output) -> Result<(), Failure
     let fare = output::fare_of(ride).unwrap_or_else(|| "metered".to_owned());
     let fare = output::with_period(fare, ride.period.as_deref());
     let eta = eta_ms.map_or_else(String::new, |ms| format!(", there in {}", eta(ms)));
-    let settled = ride.settle_ms.map_or_else(String::new, |ms| format!(", settled in {ms} ms"));
-    out.line(format!("ride {} is confirmed: {most}{fare}{eta}{settled}", called(summary)))?;
+    let took = ride.settle_ms.map_or_else(String::new, |ms| format!(", agreed in {ms} ms"));
+    out.line(format!("ride {} is confirmed: {most}{fare}{eta}{took}", called(summary)))?;
     if ride.finishing_another_ride {
         out.line(super::ride_words::FINISHING)?;
     }

@@ -80,7 +80,7 @@ pub(super) async fn run(found: &SelectedRide, out: Output) -> Result<(), Failure
     }
     for bill in &details.settled {
         add(
-            "settled",
+            "declined",
             Some(format!("a bill of {} was declined before the fare was signed", output::money(bill))),
         );
     }

@@ -144,7 +144,7 @@ fn print(live: &LiveReport, out: Output) -> Result<(), Failure> {
         ("rides completed", report.rides_completed.to_string()),
         ("receipts verified on both sides", report.receipts_verified.to_string()),
         ("double bookings", report.double_bookings.to_string()),
-        ("settled", format!("p50 {} ms, p95 {} ms, p99 {} ms", settle.p50, settle.p95, settle.p99)),
+        ("agreed in", format!("p50 {} ms, p95 {} ms, p99 {} ms", settle.p50, settle.p95, settle.p99)),
         ("offers delivered", delivered(gossip.delivery_ms)),
         ("… in the simulator's model", delivered(model.delivery_ms)),
         ("copies of a message", format!("{:.2}", gossip.copies)),

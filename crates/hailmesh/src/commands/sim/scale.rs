@@ -19,7 +19,7 @@ use crate::output::Output;
 const REQUESTS_PER_CAR_HOUR: f64 = 3.0;
 /// Blocks of a car, as in the default city.
 const BLOCKS_PER_CAR: f64 = 3.0;
-/// How long the last rides may take to settle.
+/// How long the last searches may take.
 const DRAIN_MS: u64 = 120_000;
 
 /// A size and its cost, as `sim scale --json` prints it.

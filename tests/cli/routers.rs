@@ -305,7 +305,7 @@ fn a_ride_goes_on_when_the_relay_ends_its_circuit() {
     any(lacks = "time", lacks = "routers"),
     ignore = "slow; set HAILMESH_TEST_ALL=1; needs user namespaces, ip and nft"
 )]
-fn an_invitation_from_another_town_is_enough() {
+fn an_invite_line_from_another_town_is_enough() {
     let machines = "line new-york 1; line paris 2; router home 3";
     let mut internet = Internet::new("towns", machines);
     let paris = "48.8566,2.3522";

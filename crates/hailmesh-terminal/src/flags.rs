@@ -32,7 +32,7 @@ pub struct Global {
     /// repeatable [env: HAILMESH_NETWORK__EXTERNAL].
     #[arg(long, value_name = "MULTIADDR", global = true)]
     pub external: Vec<String>,
-    /// Address to dial first, or an invitation from `hailmesh invite`; repeatable
+    /// Address to dial first, or an invite line from `hailmesh invite`; repeatable
     /// [env: HAILMESH_NETWORK__BOOTSTRAP].
     #[arg(long, value_name = "MULTIADDR", global = true)]
     pub bootstrap: Vec<String>,

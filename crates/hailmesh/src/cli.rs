@@ -67,7 +67,7 @@ USE A RUNNING NODE
   offers       list the offers near a place, or the reasons why there are none
   status       identity, reachability, peers, offers heard, current ride, last error
   peers        connections to other nodes: list, add
-  invite       print an invitation that connects another machine
+  invite       print an invite line that connects another machine
   events       follow the events of the node
   doctor       find problems and say how to solve them
 RIDE AND DRIVE IN A CO-OP
@@ -213,7 +213,7 @@ pub(crate) enum PeersAction {
     List,
     /// Dial a peer and remember it.
     Add {
-        /// The peer's multiaddress, or an invitation from `hailmesh invite`.
+        /// The peer's multiaddress, or an invite line from `hailmesh invite`.
         #[arg(value_name = "MULTIADDR")]
         address: String,
     },

@@ -69,7 +69,7 @@ const PLAIN: &[Key] = &[
     key(
         "network.bootstrap",
         Some("--bootstrap"),
-        "Addresses to dial first, or invitations from `hailmesh invite`.",
+        "Addresses to dial first, or invite lines from `hailmesh invite`.",
     ),
     key("network.mdns", Some("--no-mdns"), "Whether to find peers on the local network."),
     key(

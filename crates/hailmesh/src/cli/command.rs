@@ -26,8 +26,8 @@ Examples:
   hailmesh rider
   # Listen for offers near a position before the first request.
   hailmesh rider --at 40.7614,-73.9776
-  # Connect through another node; `hailmesh invite` prints its invitation.
-  hailmesh rider --bootstrap INVITATION";
+  # Connect through another node; `hailmesh invite` prints its invite line.
+  hailmesh rider --bootstrap INVITE_LINE";
 
 /// A parsed command line of the program.
 #[derive(Debug, Parser)]
@@ -116,7 +116,7 @@ pub(crate) enum Command {
     Status,
     /// List the peers, or add one.
     Peers(PeersArgs),
-    /// Print an invitation that connects another machine to this node.
+    /// Print an invite line that connects another machine to this node.
     Invite,
     /// Follow the events of the node.
     Events(EventsArgs),

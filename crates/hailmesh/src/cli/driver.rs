@@ -15,7 +15,7 @@ Examples:
   hailmesh driver --at 40.7580,-73.9855 --accept ask \\
       --tariff base=2.50,km=1.20,min=0.30,minimum=5.00,currency=USD
   # Take the position from a GPS receiver, and connect through another node.
-  hailmesh driver --gpsd --bootstrap INVITATION";
+  hailmesh driver --gpsd --bootstrap INVITE_LINE";
 
 const GPSD_PORT: u16 = 2_947;
 

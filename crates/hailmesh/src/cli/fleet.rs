@@ -13,7 +13,7 @@ PUT /v1/positions. The section `driver` of the configuration holds the defaults 
 
 Examples:
   # Let your backend decide on each request.
-  hailmesh fleet --accept ask --bootstrap INVITATION \\
+  hailmesh fleet --accept ask --bootstrap INVITE_LINE \\
       --tariff base=2.50,km=1.20,min=0.30,minimum=5.00,currency=USD
   hailmesh fleet --openapi";
 

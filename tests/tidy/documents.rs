@@ -41,6 +41,35 @@ fn expected_documents_are_there() {
 }
 
 #[test]
+fn documents_name_the_rust_version_of_the_workspace() {
+    let manifest = text_file("Cargo.toml");
+    let required = manifest.lines().find_map(|(_, line)| line.strip_prefix("rust-version = "));
+    let required = required.expect("the workspace has a rust-version").trim_matches('"');
+    let (mut violations, mut count) = (Violations::default(), 0);
+    for file in text_files().iter().filter(|file| file.has_ending("md")) {
+        // The changelog's past releases keep the versions that they needed.
+        let is_past = |line: &str| {
+            file.path == "CHANGELOG.md" && line.starts_with("## ") && !line.contains("Unreleased")
+        };
+        for (number, line) in file.lines().take_while(|(_, line)| !is_past(line)) {
+            for rest in line.split("Rust 1.").skip(1) {
+                count += 1;
+                let minor: String = rest.chars().take_while(char::is_ascii_digit).collect();
+                if required.split('.').nth(1) != Some(minor.as_str()) {
+                    violations.add(
+                        &file.path,
+                        number,
+                        format!("Rust 1.{minor} is not Cargo.toml's {required}"),
+                    );
+                }
+            }
+        }
+    }
+    assert!(count > 0, "no document names a version of Rust");
+    violations.assert_none();
+}
+
+#[test]
 fn every_page_is_in_the_book() {
     let summary = text_file("docs/SUMMARY.md");
     let mut violations = Violations::default();

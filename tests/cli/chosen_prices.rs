@@ -43,6 +43,28 @@ fn a_driver_offers_nothing_until_it_has_chosen_all_prices() {
 }
 
 #[test]
+fn config_check_and_doctor_say_when_a_driver_has_no_prices() {
+    let place = Place::of_new_user("no-prices");
+    let warns = |command: &[&str]| {
+        let (out, said) = texts(&place.run(command));
+        (out + &said).contains("this driver has no prices")
+    };
+    let both_warn = || [warns(&["config", "check", "--role", "driver"]), warns(&["doctor", "--no-mdns"])];
+    assert!(place.refused(0, &["config", "check", "--role", "driver"]).contains("has no prices"));
+    assert!(!warns(&["config", "check", "--role", "rider"]));
+
+    let node = place.driver(&[]);
+    assert_eq!(both_warn(), [true, true], "while the node runs");
+    node.terminate();
+    assert_eq!(both_warn(), [true, true], "after it has stopped");
+
+    let node = place.driver(&["--tariff", OWN]);
+    assert_eq!(both_warn(), [false, false], "while the node runs with prices");
+    node.terminate();
+    assert_eq!(both_warn(), [false, false], "with the prices of its last run");
+}
+
+#[test]
 fn a_coop_needs_its_prices() {
     let place = Place::of_new_user("coop-prices");
     let init = "coop init --name Cabs --url http://localhost:8080 --currency EUR --root-key root.key --time-zone Europe/Lisbon";

@@ -7,7 +7,8 @@ use hailmesh_node::config::{DriverSettings, Loaded, example_toml};
 use hailmesh_node::home::{Existing, Home, OFFER_FILE, write_private};
 use serde_json::json;
 
-use super::settings;
+use super::prices::{self, NO_PRICES, SET_PRICES};
+use super::{role_of, settings};
 use crate::cli::{ConfigAction, ConfigArgs, Global};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
@@ -55,9 +56,12 @@ pub(super) async fn run(
         ConfigAction::Check => {
             let loaded = settings::load(global, homes, &dir, settings::of_global(global))?;
             let (driver, _) = offer_in_force(&loaded, &dir)?;
-            let of_prices = super::prices::check_prices(&loaded, homes, &dir).await?;
-            let warnings =
+            let of_prices = prices::check_prices(&loaded, homes, &dir).await?;
+            let mut warnings =
                 [loaded.warnings(), &of_prices.unwrap_or_else(|| driver.tariff.warnings())].concat();
+            if prices::are_missing(&loaded, homes, &dir, args.role.or_else(|| role_of(&dir))).await {
+                warnings.push(format!("{NO_PRICES}; {SET_PRICES}"));
+            }
             warnings.iter().for_each(|warning| out.remark(format!("warning: {warning}")));
             if out.json {
                 out.document(&json!({ "ok": true, "warnings": warnings }))?;

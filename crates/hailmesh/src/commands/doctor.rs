@@ -12,7 +12,8 @@ use hailmesh_node::home::check_private;
 use hailmesh_types::Timestamp;
 
 use super::health::{self, Check};
-use super::{prices, role_of, settings};
+use super::prices::{self, NO_PRICES, SET_PRICES};
+use super::{offer, role_of, settings};
 use crate::cli::{Global, RoleArg};
 use crate::client::Client;
 use crate::exit::{Exit, Failure};
@@ -94,8 +95,11 @@ async fn examine(global: &Global, homes: &Homes, home: &Path, checks: &mut Vec<C
         if !is_relay || !settings.network.bootstrap.is_empty() {
             bootstrap(settings, checks).await;
         }
-        // A running node knows its own zone.
+        // A running node knows its own prices and zone.
         if running.is_err() && !is_relay && role_of(home) != Some(RoleArg::Rider) {
+            if prices::are_missing(loaded, homes, home, role_of(home)).await {
+                checks.push(warning("prices", NO_PRICES.to_owned(), SET_PRICES));
+            }
             match prices::zone_check(loaded, homes, home).await {
                 Ok(check) => checks.extend(check),
                 Err(failure) => {
@@ -108,6 +112,9 @@ async fn examine(global: &Global, homes: &Homes, home: &Path, checks: &mut Vec<C
     match running {
         Ok((client, node)) => {
             checks.push(ok("api", format!("{} answers at {}", node.role, client.file().url)));
+            if offer::lacks_prices(&client).await {
+                checks.push(warning("prices", NO_PRICES.to_owned(), offer::CHOOSE_PRICES));
+            }
             match client.get::<DiagnosticsJson>("/v1/diagnostics").await {
                 Ok(inside) => {
                     let has_news = |check: &CheckJson| check.name != "store" || check.result != "ok";

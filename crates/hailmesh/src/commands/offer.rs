@@ -21,6 +21,12 @@ const OFFLINE: &str = "you offer no rides now; to offer again, run `hailmesh off
 pub(super) const CHOOSE_PRICES: &str = "run `hailmesh offer --accept auto --tariff base=2.50,km=1.20,min=0.30,minimum=5.00,currency=USD` \
      with your own prices, or with `--tariff example` for a trial";
 
+/// Whether a running node is a driver that has chosen no prices.
+pub(super) async fn lacks_prices(node: &Client) -> bool {
+    let offer = node.get::<OwnOfferJson>("/v1/offer").await.ok();
+    offer.and_then(|offer| offer.profile).is_some_and(|profile| profile.tariff.is_none())
+}
+
 pub(super) async fn run(homes: &Homes, args: &OfferArgs, out: Output) -> Result<Exit, Failure> {
     let OfferArgs { hide_start, ref heading, .. } = *args;
     let node = client::find(homes, Pick::Driver, out).await?;

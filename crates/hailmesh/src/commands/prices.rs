@@ -23,6 +23,10 @@ use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{Output, say};
 
+/// What `config check` and `doctor` say of a driver without prices, and what its user does before the next start.
+pub(super) const NO_PRICES: &str = "this driver has no prices, so it offers no rides";
+pub(super) const SET_PRICES: &str = "set `driver.tariff` in the configuration, or start the node with --tariff; `--tariff example` is for a trial";
+
 const DAYS: usize = 7;
 const DAY_MINUTES: i32 = 24 * 60;
 
@@ -119,6 +123,13 @@ pub(super) async fn check_prices(
     }
     let prices = DriverPrices::read(loaded, homes, home).await?;
     Ok(Some(prices.all_warnings()))
+}
+
+/// Whether a home is a driver's, and neither its settings, its last offer nor its co-op give it prices. `role` is
+/// that of the command line or of the home's folder.
+pub(super) async fn are_missing(loaded: &Loaded, homes: &Homes, home: &Path, role: Option<RoleArg>) -> bool {
+    let is_driver = role.map_or_else(|| home.join(OFFER_FILE).exists(), |role| role == RoleArg::Driver);
+    is_driver && DriverPrices::read(loaded, homes, home).await.is_ok_and(|prices| !prices.is_chosen)
 }
 
 /// The check of the zone in which a driver's periods would count after a start; none without periods.

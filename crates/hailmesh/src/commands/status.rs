@@ -1,6 +1,6 @@
 //! `hailmesh status`.
 
-use hailmesh_api::schemas::{NodeJson, OwnOfferJson, PlannedRideJson, RideJson, RideSummary, StateJson};
+use hailmesh_api::schemas::{NodeJson, PlannedRideJson, RideJson, RideSummary, StateJson};
 use hailmesh_types::{Cell, GeoPoint, Role};
 use serde_json::{Value, json};
 
@@ -80,8 +80,7 @@ pub(super) async fn run(homes: &Homes, out: Output) -> Result<Exit, Failure> {
             format!("{terms} (published {})", output::clock(own.issued.as_deref().unwrap_or_default())),
         ));
     }
-    let unpublished = client.get::<OwnOfferJson>("/v1/offer").await.ok().and_then(|offer| offer.profile);
-    if unpublished.is_some_and(|profile| profile.tariff.is_none()) {
+    if offer::lacks_prices(&client).await {
         lines.push(("own offer", format!("none, until you choose your prices: {}", offer::CHOOSE_PRICES)));
     }
     lines.extend(heading.map(|own| ("heading", heading::in_words(&own.name, own.until_ms, own.go_offline))));

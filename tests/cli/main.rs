@@ -59,6 +59,7 @@ mod settings;
 mod shift_start;
 mod sim;
 mod site;
+mod status;
 mod store_copies;
 mod store_histories;
 mod store_moves;

@@ -205,6 +205,12 @@ pub(crate) fn with_period(price: String, period: Option<&str>) -> String {
     price + &period.map(|period| format!(" ({})", theirs(period))).unwrap_or_default()
 }
 
+/// A number with its noun, whose plural must end in "s": "1 ride", "2 rides".
+#[must_use]
+pub(crate) fn count(number: u64, noun: &str) -> String {
+    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -92,7 +92,10 @@ async fn examine(global: &Global, homes: &Homes, home: &Path, checks: &mut Vec<C
     if let Some(loaded @ Loaded { settings, .. }) = &loaded {
         let in_use = running.as_ref().ok().map(|(_, node)| node.store.as_str());
         store::examine(global, home, settings, in_use, checks).await;
-        if !is_relay || !settings.network.bootstrap.is_empty() {
+        // A running node may have got its addresses from a flag, which this command cannot see.
+        let has_peers = running.as_ref().is_ok_and(|(_, node)| node.peers > 0);
+        let needs_address = !is_relay && !has_peers;
+        if needs_address || !settings.network.bootstrap.is_empty() {
             bootstrap(settings, checks).await;
         }
         // A running node knows its own prices and zone.
@@ -202,9 +205,9 @@ async fn bootstrap(settings: &Settings, checks: &mut Vec<CheckJson>) {
     };
     if addresses.is_empty() {
         let detail = if settings.network.mdns {
-            "no address: the node finds peers on the local network only"
+            "no address in the settings: without --bootstrap, the node finds peers on the local network only"
         } else {
-            "no address, and mDNS is off: the node finds no peers"
+            "no address in the settings, and mDNS is off: without --bootstrap, the node finds no peers"
         };
         return checks.push(warning(
             "bootstrap",

@@ -14,7 +14,7 @@ use crate::cli::history::{EraseArgs, ExportArgs};
 use crate::client::{self, Client};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
-use crate::output::Output;
+use crate::output::{self, Output};
 
 /// How long a node may take to read all its rides.
 const EXPORT_TIMEOUT: Duration = Duration::from_secs(3_600);
@@ -69,7 +69,7 @@ pub(super) async fn export(homes: &Homes, args: &ExportArgs, out: Output) -> Res
         }
         _ => Failure::failed(format!("{}: {error}", file.display())),
     })?;
-    out.remark(format!("wrote {} to {}", count(rides as u64), file.display()));
+    out.remark(format!("wrote {} to {}", output::count(rides as u64, "ride"), file.display()));
     Ok(Exit::Ok)
 }
 
@@ -119,11 +119,10 @@ pub(super) async fn erase(homes: &Homes, args: &EraseArgs, out: Output) -> Resul
     if out.json {
         out.document(&all)?;
     } else {
-        out.line(format!("erased the other person's contact details from {}", count(all.rides)))?;
+        out.line(format!(
+            "erased the other person's contact details from {}",
+            output::count(all.rides, "ride")
+        ))?;
     }
     Ok(Exit::Ok)
-}
-
-fn count(rides: u64) -> String {
-    format!("{rides} {}", if rides == 1 { "ride" } else { "rides" })
 }

@@ -13,6 +13,8 @@ use crate::fleet_home;
 use crate::homes::Homes;
 use crate::output::{self, Output};
 
+const NO_KEY: &str = "none now; a driver makes one for each shift, and a rider for each ride";
+
 pub(super) async fn run(homes: &Homes, out: Output) -> Result<Exit, Failure> {
     let fleet = homes.of(RoleArg::Fleet);
     if fleet_home::is_fleet(&fleet)
@@ -50,17 +52,24 @@ pub(super) async fn run(homes: &Homes, out: Output) -> Result<Exit, Failure> {
             ),
         ),
         ("peer id", node.peer_id.clone()),
-        ("signing key", node.key.clone().unwrap_or_else(|| "none yet".to_owned())),
+        ("signing key", node.key.as_deref().unwrap_or(NO_KEY).to_owned()),
         ("listening", node.listen.join("\n")),
         ("reachable", node.reachability.clone()),
-        ("peers", format!("{} connected, {} topics joined", node.peers, state.topics)),
+        (
+            "peers",
+            format!(
+                "{} connected; the node hears offers on {}",
+                node.peers,
+                output::count(state.topics, "gossip topic")
+            ),
+        ),
         (
             "offers",
             format!(
-                "{} heard, {} drivers and {} riders live, last {}",
+                "{} heard, {} and {} live, last {}",
                 state.heard,
-                state.drivers,
-                state.riders,
+                output::count(state.drivers, "driver"),
+                output::count(state.riders, "rider"),
                 state
                     .last_offer_ms
                     .map_or_else(|| "never".to_owned(), |ms| format!("{} ago", output::span(ms)))

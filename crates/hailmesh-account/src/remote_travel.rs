@@ -1,7 +1,7 @@
 //! Driving times from another thread. The marketplace cannot wait, so it gets a guess until the answer has come.
 
 use std::collections::{HashMap, VecDeque};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use futures::future::{BoxFuture, join_all};
 use hailmesh_node::NodeHandle;
@@ -11,6 +11,7 @@ use hailmesh_node::roads::{Estimate, Trip};
 use hailmesh_region::MissingRoads;
 use hailmesh_rt::time::Instant;
 use hailmesh_types::{Class, Duration, GeoPoint, Timestamp};
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{mpsc, oneshot};
 
 /// Maximum number of answers that are kept, and of questions that wait.
@@ -100,7 +101,7 @@ impl RemoteTravel {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     /// Forgets all answers, because the other thread has a new map.

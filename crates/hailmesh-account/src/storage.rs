@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::io;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use futures::future::BoxFuture;
 use hailmesh_types::plain_text;
+use parking_lot::Mutex;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -51,11 +52,11 @@ pub struct MemoryStorage(Mutex<BTreeMap<String, Vec<u8>>>);
 
 impl Storage for MemoryStorage {
     fn read(&self, name: &str) -> io::Result<Option<Vec<u8>>> {
-        Ok(self.0.lock().unwrap_or_else(PoisonError::into_inner).get(name).cloned())
+        Ok(self.0.lock().get(name).cloned())
     }
 
     fn write(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(name.to_owned(), bytes.to_vec());
+        self.0.lock().insert(name.to_owned(), bytes.to_vec());
         Ok(())
     }
 
@@ -138,12 +139,12 @@ impl<T: Clone + Default + PartialEq + Serialize + DeserializeOwned> Saved<T> {
 
     /// The value, unless its document is damaged.
     pub fn get(&self) -> Result<T, Error> {
-        self.value.lock().unwrap_or_else(PoisonError::into_inner).clone().map_err(Error::Storage)
+        self.value.lock().clone().map_err(Error::Storage)
     }
 
     /// Changes the value, once the change is stored.
     pub fn change(&self, change: impl FnOnce(&mut T) -> Result<(), Error>) -> Result<T, Error> {
-        let mut known = self.value.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.value.lock();
         let known = known.as_mut().map_err(|error| Error::Storage(error.clone()))?;
         let mut changed = known.clone();
         change(&mut changed)?;

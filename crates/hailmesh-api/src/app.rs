@@ -1,12 +1,13 @@
 //! The state that all resources share.
 
 use std::ops::Deref;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use hailmesh_account::Account;
 use hailmesh_node::config::RiderSettings;
 use hailmesh_node::{NodeError, NodeHandle, SearchRequest};
 use hailmesh_types::GeoPoint;
+use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tokio_util::sync::CancellationToken;
 
@@ -136,12 +137,12 @@ impl Shared {
 
     /// The current tokens.
     pub(crate) fn tokens(&self) -> Arc<GrantedTokens> {
-        Arc::clone(&self.granted.lock().unwrap_or_else(PoisonError::into_inner))
+        Arc::clone(&self.granted.lock())
     }
 
     /// Revokes all tokens and accepts those of a new administrator's token.
     pub(crate) fn replace_token(&self, admin: Token) -> bool {
-        let mut granted = self.granted.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut granted = self.granted.lock();
         let is_new = granted.admin != admin;
         if is_new {
             self.sessions.revoke(&admin);

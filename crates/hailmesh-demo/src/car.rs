@@ -1,9 +1,9 @@
 //! Where a car of the demo is. Its node, the page and a visitor's app all get this one position.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use hailmesh_types::GeoPoint;
+use parking_lot::{Mutex, MutexGuard};
 
 use super::streets::Course;
 
@@ -72,7 +72,7 @@ impl Car {
     }
 
     fn drive(&self) -> MutexGuard<'_, Drive> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

@@ -5,12 +5,13 @@
 //! counts if it listened to the topic when the message was published.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use hailmesh_net::{Tap, Tapped};
 use hailmesh_wire::Topic;
 use hdrhistogram::Histogram;
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use super::figures::{Delivery, histogram, ms};
@@ -107,7 +108,7 @@ impl Meter {
     }
 
     fn with<T>(&self, act: impl FnOnce(&mut MeterState) -> T) -> T {
-        act(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
+        act(&mut self.0.lock())
     }
 
     /// Takes a node that has ended out of all topics.

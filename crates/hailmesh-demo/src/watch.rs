@@ -1,11 +1,11 @@
 //! What the page shows of the simulated riders, and whether a person is looking.
 
 use std::collections::VecDeque;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use hailmesh_terminal::output;
 use hailmesh_types::GeoPoint;
+use parking_lot::{Mutex, MutexGuard};
 use serde_json::{Value, json};
 
 use super::Scene;
@@ -90,7 +90,7 @@ impl Watch {
     }
 
     fn view(&self) -> MutexGuard<'_, CityView> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

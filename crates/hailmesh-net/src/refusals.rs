@@ -1,10 +1,11 @@
 //! Counts and logs what this node refuses, so that the author of another client can see why.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use hailmesh_rt::time::{Duration, Instant};
 use hailmesh_wire::Fault;
+use parking_lot::Mutex;
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
@@ -46,7 +47,7 @@ impl Refusals {
 
     /// Returns whether the refusal gets a line.
     fn count(&self, what: &'static str, fault: &Fault, now: Instant) -> bool {
-        let mut windows = self.windows.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut windows = self.windows.lock();
         let mut reason = Reason { what, clause: fault.clause, field: fault.field.to_string() };
         if windows.len() >= REASONS_MAX && !windows.contains_key(&reason) {
             reason.field.clear();

@@ -1,9 +1,10 @@
 //! The limits that a node has reached, for its metrics, its log and its diagnostics.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use hailmesh_rt::time::{Duration, Instant};
+use parking_lot::Mutex;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 
@@ -58,7 +59,7 @@ pub(crate) struct Saturation {
 impl Saturation {
     pub(crate) fn note(&self, limit: Limit) {
         self.counts.get_or_create(&[("limit", limit.name())]).inc();
-        let mut logged_at = self.logged_at.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut logged_at = self.logged_at.lock();
         if logged_at.get(&limit).is_none_or(|at| at.elapsed() >= LOG_INTERVAL) {
             logged_at.insert(limit, Instant::now());
             tracing::warn!(limit = limit.name(), "a limit of the network is reached");
@@ -74,7 +75,7 @@ impl Saturation {
 
     /// The names of the limits that were reached lately.
     pub(crate) fn recent(&self) -> Vec<&'static str> {
-        let logged_at = self.logged_at.lock().unwrap_or_else(PoisonError::into_inner);
+        let logged_at = self.logged_at.lock();
         logged_at.iter().filter(|(_, at)| at.elapsed() < REPORT_TIME).map(|(limit, _)| limit.name()).collect()
     }
 }

@@ -1,11 +1,12 @@
 //! A transport that is dialled from outside the swarm, too.
 
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use libp2p::core::transport::{DialOpts, ListenerId, TransportError, TransportEvent};
 use libp2p::{Multiaddr, Transport};
+use parking_lot::{Mutex, MutexGuard};
 
 pub(crate) struct Shared<T>(Arc<Mutex<T>>);
 
@@ -15,7 +16,7 @@ impl<T> Shared<T> {
     }
 
     fn locked(&self) -> MutexGuard<'_, T> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

@@ -1,10 +1,10 @@
 //! The rides that have changed since the node's account last asked. Unlike events, this covers each sum.
 
 use std::collections::BTreeSet;
-use std::sync::{Mutex, PoisonError};
 
 use hailmesh_market::RideId;
 use hailmesh_market::mail::MAIL_RIDES_MAX;
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 #[derive(Debug, Default)]
@@ -15,7 +15,7 @@ pub(crate) struct ChangedRides {
 
 impl ChangedRides {
     pub(crate) fn add(&self, ride: RideId) {
-        let mut rides = self.rides.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut rides = self.rides.lock();
         rides.insert(ride);
         // A node may have no account.
         if rides.len() > MAIL_RIDES_MAX {
@@ -26,6 +26,6 @@ impl ChangedRides {
 
     pub(crate) async fn take(&self) -> BTreeSet<RideId> {
         self.added.notified().await;
-        std::mem::take(&mut self.rides.lock().unwrap_or_else(PoisonError::into_inner))
+        std::mem::take(&mut self.rides.lock())
     }
 }

@@ -2,13 +2,14 @@
 
 use std::collections::VecDeque;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll};
 
 use futures::{FutureExt, Stream, StreamExt};
 use hailmesh_market::{RideId, RideView, Role, Update};
 use hailmesh_types::Timestamp;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 
 use crate::changed_rides::ChangedRides;
@@ -102,7 +103,7 @@ impl EventLog {
     }
 
     fn kept(&self) -> MutexGuard<'_, VecDeque<NodeUpdate>> {
-        self.kept.lock().unwrap_or_else(PoisonError::into_inner)
+        self.kept.lock()
     }
 
     pub(crate) fn push(&self, at: Timestamp, event: NodeEvent) {

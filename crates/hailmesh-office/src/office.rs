@@ -2,7 +2,7 @@
 
 use std::fmt;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use hailmesh_coop::{Base64, Issuer, Link, MapHashes, News, PriceList, Profile, Sealed};
 use hailmesh_node::home::{Existing, Home, write_private};
@@ -10,6 +10,7 @@ use hailmesh_node::market::coop::CoopCommand;
 use hailmesh_node::{NodeError, NodeHandle};
 use hailmesh_types::{Message, NetworkName, PublicKey};
 use hailmesh_wire::SigningKey;
+use parking_lot::Mutex;
 use sqlx::SqlitePool;
 
 use crate::draft::{DRAFT_FILE, Draft};
@@ -131,13 +132,13 @@ impl Office {
     /// The profile, as of the last call that read the store.
     #[must_use]
     pub fn profile(&self) -> Profile {
-        self.latest.lock().unwrap_or_else(PoisonError::into_inner).0.clone()
+        self.latest.lock().0.clone()
     }
 
     /// The prices of that profile.
     #[must_use]
     pub fn price_list(&self) -> PriceList {
-        let (profile, sealed) = &*self.latest.lock().unwrap_or_else(PoisonError::into_inner);
+        let (profile, sealed) = &*self.latest.lock();
         sealed.price_list(profile)
     }
 
@@ -250,7 +251,7 @@ impl Office {
     }
 
     fn remember(&self, profile: &Profile, sealed: &Sealed<Profile>) {
-        *self.latest.lock().unwrap_or_else(PoisonError::into_inner) = (profile.clone(), sealed.clone());
+        *self.latest.lock() = (profile.clone(), sealed.clone());
     }
 }
 

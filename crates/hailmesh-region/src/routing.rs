@@ -1,8 +1,9 @@
 //! Routes on the pieces of a map. A search that reaches the edge of what is here gets the next ring, and runs again.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use hailmesh_roads::{ByRoad, Directions, Estimate, MissingSector, NoRoute, Step, Trip};
+use parking_lot::Mutex;
 
 use crate::grid::Area;
 use crate::indexed::IndexedMap;
@@ -38,7 +39,7 @@ impl TownRoads {
     /// Driving times for a marketplace. They are those of the whole map if it is on this device.
     #[must_use]
     pub fn by_road(&self) -> Arc<ByRoad> {
-        let mut by_road = self.by_road.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut by_road = self.by_road.lock();
         if let (None, Ok(directory)) = (&self.map.local, &self.map.manifest.roads)
             && by_road.router().links_read() > PHONE_LINKS_MAX
         {

@@ -1,6 +1,5 @@
 //! A driver's offer, its card and its time online.
 
-use std::sync::PoisonError;
 use std::sync::atomic::Ordering;
 
 use hailmesh_node::market::coop::{ClassPrices, Ineligibility};
@@ -50,7 +49,7 @@ impl Account {
     /// The offer with the fees that the driver has chosen, which its other prices may not allow at present.
     #[must_use]
     pub fn chosen_offer(&self) -> Option<DriverProfile> {
-        self.0.offer.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.0.offer.lock().clone()
     }
 
     /// Whether the offer has only example prices, which the driver has not chosen. It is then never published.
@@ -64,7 +63,7 @@ impl Account {
     /// # Errors
     /// When it is not stored.
     pub fn choose_prices(&self, offer: DriverProfile) -> Result<(), Error> {
-        *self.0.offer.lock().unwrap_or_else(PoisonError::into_inner) = Some(offer.clone());
+        *self.0.offer.lock() = Some(offer.clone());
         self.0.lacks_prices.store(false, Ordering::SeqCst);
         self.save_offer(offer)
     }
@@ -170,7 +169,7 @@ impl Account {
     pub(super) fn save_offer(&self, offer: DriverProfile) -> Result<(), Error> {
         let saved =
             self.0.saved_offer.as_ref().map_or(Ok(()), |saved| saved.save(&offer, self.lacks_prices()));
-        *self.0.offer.lock().unwrap_or_else(PoisonError::into_inner) = Some(offer);
+        *self.0.offer.lock() = Some(offer);
         saved.map_err(|error| Error::Storage(format!("changed now, but not for the next start: {error}")))
     }
 
@@ -213,7 +212,7 @@ impl Account {
     /// Replaces the timer that ends the shift.
     pub(super) fn end_shift_after(&self, silence: Option<Duration>) {
         let timer = self.closing().child_token();
-        let mut running = self.0.offline_timer.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut running = self.0.offline_timer.lock();
         std::mem::replace(&mut *running, timer.clone()).cancel();
         let (Some(silence), account) = (silence, self.clone()) else { return };
         hailmesh_rt::spawn(async move {

@@ -12,8 +12,8 @@ mod rider;
 mod sync;
 
 use std::fmt;
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex, PoisonError};
 
 use hailmesh_coop::Profile;
 use hailmesh_node::NodeHandle;
@@ -21,6 +21,7 @@ use hailmesh_node::market::coop::OwnPeriods;
 use hailmesh_node::market::{DriverProfile, Role};
 use hailmesh_rt::time::{Duration, sleep};
 use hailmesh_types::{CashStep, Class, Currency};
+use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
 use crate::coop::Coop;
@@ -229,13 +230,13 @@ impl Account {
 
     /// Has the node of a desk, which joins no co-op, round cash by this profile.
     pub fn set_desk_profile(&self, profile: Profile) {
-        *self.0.desk_profile.lock().unwrap_or_else(PoisonError::into_inner) = Some(profile);
+        *self.0.desk_profile.lock() = Some(profile);
     }
 
     /// The smallest coin or note; a co-op may know that better than the table.
     #[must_use]
     pub fn cash_step(&self, currency: Currency) -> CashStep {
-        let of_desk = || self.0.desk_profile.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let of_desk = || self.0.desk_profile.lock().clone();
         let profile = self.coop().map(Coop::profile).or_else(of_desk).filter(|it| it.currency == currency);
         profile
             .and_then(|it| it.cash_step)

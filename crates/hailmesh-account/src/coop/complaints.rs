@@ -1,7 +1,6 @@
 //! A rider's complaints, kept in `complaints.json` until the office has them (P28.6).
 
 use std::collections::BTreeSet;
-use std::sync::PoisonError;
 
 use hailmesh_coop::{Base64, COMPLAINT_PROOF_PATH, COMPLAINTS_PATH, Complaint, RideProof, SignedComplaint};
 use hailmesh_node::market::codes::Refusal;
@@ -136,7 +135,7 @@ impl Coop {
         {
             let Some(receipt) = node.receipt(ride).await.map_err(Error::from)? else { continue };
             let proof = RideProof::of_account(receipt, &node.notes(ride).await.map_err(Error::from)?);
-            let sent_proofs = || self.sent_proofs.lock().unwrap_or_else(PoisonError::into_inner);
+            let sent_proofs = || self.sent_proofs.lock();
             if sent_proofs().get(&ride) != Some(&proof) {
                 match self.post::<IgnoredAny>(COMPLAINT_PROOF_PATH, &proof).await {
                     Ok(_) | Err(SyncError::Refused(_)) => _ = sent_proofs().insert(ride, proof),

@@ -10,13 +10,14 @@ pub(crate) mod membership;
 pub(crate) mod office;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use hailmesh_coop::{PriceList, Profile, RideProof, Sealed};
 use hailmesh_node::config::Settings;
 use hailmesh_node::market::RideId;
 use hailmesh_node::wire::SigningKey;
 use hailmesh_types::{Message, PublicKey};
+use parking_lot::Mutex;
 use tokio::sync::watch;
 
 use crate::storage::{Document, Saved, Storage};
@@ -63,13 +64,13 @@ impl Coop {
     /// The newest profile.
     #[must_use]
     pub fn profile(&self) -> Profile {
-        self.joined.lock().unwrap_or_else(PoisonError::into_inner).profile().clone()
+        self.joined.lock().profile().clone()
     }
 
     /// The prices of the newest profile.
     #[must_use]
     pub fn price_list(&self) -> PriceList {
-        self.joined.lock().unwrap_or_else(PoisonError::into_inner).price_list()
+        self.joined.lock().price_list()
     }
 
     /// The newest profile as it was signed, and each later one.
@@ -91,7 +92,7 @@ impl Coop {
 
     /// Takes the profile that the office offers. Returns whether it is a new one.
     pub(crate) fn take_profile(&self, offered: Sealed<Profile>) -> Result<bool, Message> {
-        let is_new = self.joined.lock().unwrap_or_else(PoisonError::into_inner).update(offered.clone())?;
+        let is_new = self.joined.lock().update(offered.clone())?;
         if is_new {
             self.sealed.send_replace(offered);
         }
@@ -106,7 +107,7 @@ impl Coop {
     /// Notes how a sync has gone.
     pub(crate) fn report(&self, outcome: Result<(), SyncError>) {
         let problem = outcome.err();
-        let mut known = self.problem.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.problem.lock();
         if let Some(new) = problem.as_ref().filter(|_| problem != *known) {
             tracing::warn!("{}", new.message());
         }
@@ -132,6 +133,6 @@ impl Coop {
     /// What went wrong in the last sync.
     #[must_use]
     pub fn problem(&self) -> Option<SyncError> {
-        self.problem.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.problem.lock().clone()
     }
 }

@@ -13,7 +13,7 @@ pub(crate) mod rides;
 
 pub(crate) use records::Records;
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use futures::future::join;
 use hailmesh_coop::booking::{DESK_PATH, DeskInfo, OpenBooking, TownClock};
@@ -21,6 +21,7 @@ use hailmesh_node::NodeHandle;
 use hailmesh_node::market::coop::PromisedTime;
 use hailmesh_rt::time::{Duration, Instant, timeout};
 use hailmesh_types::{Message, Timestamp};
+use parking_lot::{Mutex, MutexGuard};
 use serde_json::Value;
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
@@ -152,6 +153,6 @@ impl DeskClient {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 }

@@ -1,10 +1,10 @@
 //! `bookings.json`: what a node has told the desk of each co-op, and heard from it.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use hailmesh_coop::booking::{DeskInfo, Schedule};
 use hailmesh_types::PublicKey;
+use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -97,6 +97,6 @@ impl SavedRecords {
     }
 
     fn records(&self) -> MutexGuard<'_, Result<Records, String>> {
-        self.records.lock().unwrap_or_else(PoisonError::into_inner)
+        self.records.lock()
     }
 }

@@ -1,7 +1,6 @@
 //! `booked-rides.json`: a rider's copies of the rides that the desk's node has for its bookings (P31.14).
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use hailmesh_coop::booking::{
     BookingRefusal, CORRECTION_PART, RIDE_PARTS, RIDE_PATH, RideAction, RideAnswer, RideQuestion, RideReply,
@@ -10,6 +9,7 @@ use hailmesh_coop::{Base64, COMPLAINTS_PATH, Complaint, SignedComplaint};
 use hailmesh_node::market::RideId;
 use hailmesh_node::wire::{Balance, Payment};
 use hailmesh_types::{Hash, Timestamp};
+use parking_lot::{Mutex, MutexGuard};
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -165,7 +165,7 @@ impl RideCopies {
     }
 
     fn all(&self) -> MutexGuard<'_, BTreeMap<String, RideCopy>> {
-        self.all.lock().unwrap_or_else(PoisonError::into_inner)
+        self.all.lock()
     }
 
     /// The oldest copies give way. Each leaves an empty one while a booking names it, or it would be fetched again.

@@ -2,9 +2,8 @@
 //!
 //! Each search asks the same near cars. Fifty at once would outbid each other, and reach those cars' limits (P20).
 
-use std::sync::{Mutex, PoisonError};
-
 use hailmesh_rt::time::{Duration, Instant};
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 const SEARCH_INTERVAL: Duration = Duration::from_millis(500);
@@ -25,7 +24,7 @@ impl SearchRateLimiter {
     /// Whether a search may begin now.
     pub(super) fn take_turn(&self) -> bool {
         let now = Instant::now();
-        let mut next_at = self.next_at.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut next_at = self.next_at.lock();
         let is_due = *next_at <= now + SEARCH_INTERVAL * BURST_SEARCHES;
         if is_due {
             *next_at = now.max(*next_at) + SEARCH_INTERVAL;

@@ -1,7 +1,6 @@
 //! The user's name, number and places, kept in `me.json`.
 
-use std::sync::{Mutex, PoisonError};
-
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use crate::error::Error;
@@ -51,11 +50,11 @@ impl SavedDetails {
     }
 
     pub(crate) fn get(&self) -> UserDetails {
-        self.details.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.details.lock().clone()
     }
 
     pub(crate) fn set(&self, details: UserDetails) -> Result<(), Error> {
-        let mut known = self.details.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.details.lock();
         self.document.write(&details).map_err(Error::Storage)?;
         *known = details;
         Ok(())

@@ -1,11 +1,10 @@
 //! A driver's code for transfers and its number, kept in `payee.json`.
 
-use std::sync::{Mutex, PoisonError};
-
 use hailmesh_node::market::notes::DriverCard;
 use hailmesh_node::wire::PhoneNumber;
 use hailmesh_pay::{Payee, PayeeError};
 use hailmesh_types::Private;
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use crate::error::{AccountRefusal, Error};
@@ -39,11 +38,11 @@ impl SavedCard {
     }
 
     pub(crate) fn refused(&self) -> Option<PayeeError> {
-        *self.refused.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.refused.lock()
     }
 
     pub(crate) fn get(&self) -> PayeeCard {
-        self.card.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.card.lock().clone()
     }
 
     /// Checks a card and saves it. Returns it as the node takes it.
@@ -57,11 +56,11 @@ impl SavedCard {
             code: code.clone().unwrap_or_default(),
             phone: phone.as_ref().map(|number| number.as_str().to_owned()).unwrap_or_default(),
         };
-        let mut known = self.card.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.card.lock();
         if *known != card {
             self.document.write(&card).map_err(Error::Storage)?;
             *known = card;
-            *self.refused.lock().unwrap_or_else(PoisonError::into_inner) = None;
+            *self.refused.lock() = None;
         }
         Ok(DriverCard { payee: code.map(Private), phone })
     }

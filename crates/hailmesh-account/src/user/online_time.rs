@@ -1,8 +1,8 @@
 //! When a driver was online, kept in `hours.json` for its hourly earnings.
 
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use crate::storage::Document;
@@ -34,12 +34,12 @@ impl OnlineTime {
     }
 
     pub(crate) fn all(&self) -> Vec<OnlinePeriod> {
-        self.times.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.times.lock().clone()
     }
 
     /// The driver is online now. A pause of a step or less, such as a restart, is none.
     pub(crate) fn note(&self, now_ms: u64) {
-        let mut times = self.times.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut times = self.times.lock();
         let step_ms = u64::try_from(SAMPLE_INTERVAL.as_millis()).unwrap_or(u64::MAX);
         match times.last_mut().filter(|last| (last.from_ms..=last.to_ms + 2 * step_ms).contains(&now_ms)) {
             Some(last) => last.to_ms = last.to_ms.max(now_ms),

@@ -7,11 +7,12 @@
 //! A fleet's configuration gives only defaults: it never replaces a value that a car was given as its own.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use hailmesh_node::config::{DriverSettings, FEES, REQUIRED_PRICES, SettingSource};
 use hailmesh_node::market::DriverProfile;
 use hailmesh_types::{Amount, Features, Money, Tariff};
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
@@ -144,7 +145,7 @@ impl SavedOffer {
 
     /// Adds to the keys that the configuration must not replace. Returns whether one is new.
     pub(crate) fn add_own(&self, keys: Vec<String>) -> bool {
-        let mut own = self.own.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut own = self.own.lock();
         let before = own.len();
         own.extend(keys);
         own.len() > before
@@ -156,7 +157,7 @@ impl SavedOffer {
         if let Some(fields) = offered.as_object_mut().filter(|_| lacks_prices) {
             fields.remove("tariff");
         }
-        let own = self.own.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let own = self.own.lock().clone();
         self.document.write(&StoredOffer { configured: self.configured.clone(), offered, own })
     }
 }

@@ -2,11 +2,12 @@
 //!
 //! A cookie would protect nothing: browsers send one of 127.0.0.1 to every port of the machine.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use data_encoding::HEXLOWER;
 use hailmesh_account::Document;
 use hailmesh_rt::time::{Duration, Instant};
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
@@ -80,7 +81,7 @@ impl Sessions {
     }
 
     fn with<T>(&self, change: impl FnOnce(&mut SessionTable) -> T) -> T {
-        change(&mut self.inner.lock().unwrap_or_else(PoisonError::into_inner))
+        change(&mut self.inner.lock())
     }
 
     /// Returns when a session has ended.

@@ -1,12 +1,13 @@
 //! The address at which phones open the app, and its certificate.
 
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::SystemTime;
 
 use axum::http::Uri;
 use hailmesh_node::home::read_within;
 use hailmesh_types::{FileLimit, plain_text};
+use parking_lot::Mutex;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::ServerConfig;
 use tokio_rustls::rustls::crypto::aws_lc_rs::default_provider;
@@ -81,7 +82,7 @@ impl Certificate {
     }
 
     fn current(&self) -> Loaded {
-        let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut open = self.open.lock();
         let written = written(&self.chain, &self.key);
         if written != open.0 {
             open.0 = written;

@@ -2,8 +2,8 @@
 //! another program. Thirty automatic cars would leave a guest no ride, so a rider calls each free one by its key.
 
 use std::ops::Range;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use hailmesh_api::schemas::Money;
@@ -11,6 +11,7 @@ use hailmesh_market::{Action, Response, RideId, RideOrder, RideView};
 use hailmesh_node::{NodeHandle, SearchItem, SearchRequest};
 use hailmesh_types::{Cell, GeoPoint, Resolution};
 use hailmesh_wire::{Receipt, RideState};
+use parking_lot::Mutex;
 use rand::RngExt as _;
 use rand::seq::IndexedRandom as _;
 use rand_chacha::ChaCha8Rng;
@@ -68,7 +69,7 @@ impl Demand {
 
     /// Whether a rider may call a guest now. The others then wait for the end of its search.
     fn claim_guest_call(&self) -> bool {
-        let mut next_call = self.next_guest_call.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut next_call = self.next_guest_call.lock();
         let is_due = *next_call <= Instant::now();
         if is_due {
             *next_call = Instant::now() + SEARCH_TIMEOUT + GUEST_CALL_PAUSE;
@@ -77,8 +78,7 @@ impl Demand {
     }
 
     fn end_guest_call(&self) {
-        *self.next_guest_call.lock().unwrap_or_else(PoisonError::into_inner) =
-            Instant::now() + GUEST_CALL_PAUSE;
+        *self.next_guest_call.lock() = Instant::now() + GUEST_CALL_PAUSE;
     }
 }
 

@@ -6,10 +6,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use libp2p::PeerId;
 use libp2p::relay::Event;
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::config::limits::Limits;
 use crate::saturation::Limit;
@@ -41,7 +42,7 @@ impl SharedLoad {
     }
 
     pub(crate) fn lock(&self) -> MutexGuard<'_, RelayLoad> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

@@ -1,10 +1,11 @@
 //! The channels of a service without libp2p behind them. A simulation holds their other ends.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use hailmesh_types::PeerKey;
 use libp2p::Multiaddr;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{Semaphore, mpsc, watch};
 
 use super::{Events, Handle, OwnAddresses, ServiceCommand};
@@ -88,7 +89,7 @@ impl Reporter {
     }
 
     fn peers(&self) -> MutexGuard<'_, BTreeMap<PeerKey, PeerInfo>> {
-        self.peers.lock().unwrap_or_else(PoisonError::into_inner)
+        self.peers.lock()
     }
 }
 

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use hailmesh_market::rules::{Car, DriverRule, NodeRules, Request, RiderRule, Surroundings};
 use hailmesh_types::{GeoPoint, Timestamp, visible};
+use parking_lot::Mutex;
 
 use super::{Engine, PROBLEM_REPEAT_MS};
 use crate::clock::Stopwatch;
@@ -60,7 +61,7 @@ impl<Rule: ?Sized> Guarded<Rule> {
             Ok(_) => (watch.elapsed() > CALL_TIME_MAX).then_some(Fault::WasSlow(method)),
         };
         if let Some(fault) = fault {
-            self.faults.lock().unwrap_or_else(PoisonError::into_inner).insert(fault, self.name.clone());
+            self.faults.lock().insert(fault, self.name.clone());
         }
         answer.unwrap_or_default()
     }
@@ -97,7 +98,7 @@ impl RiderRule for Guarded<dyn RiderRule> {
 impl Engine {
     /// Raises a problem for each new fault. The message of a panic stays out of it, because it may name a place.
     pub(super) fn report_rule_faults(&mut self) {
-        let new = std::mem::take(&mut *self.rule_faults.new.lock().unwrap_or_else(PoisonError::into_inner));
+        let new = std::mem::take(&mut *self.rule_faults.new.lock());
         for (fault, name) in new {
             let now = self.clock.now();
             let last = self.rule_faults.reported_at.get(&fault);

@@ -1,7 +1,7 @@
 //! The mail of a relay (P33.6). One task answers FETCH from memory, and another writes, so that no disk holds up
 //! gossip or a reader.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use hailmesh_market::Origin;
 use hailmesh_market::mail::{MailAnswer, MailStore, StoredMessage};
@@ -10,6 +10,7 @@ use hailmesh_net as net;
 use hailmesh_types::{PeerKey, Timestamp};
 use hailmesh_wire::RejectReason;
 use hailmesh_wire::mail::MailFrame;
+use parking_lot::{Mutex, MutexGuard};
 use prometheus_client::registry::Registry;
 use tokio::sync::mpsc;
 
@@ -133,7 +134,7 @@ impl MailKeeper {
     }
 
     fn store(&self) -> MutexGuard<'_, MailStore> {
-        self.store.lock().unwrap_or_else(PoisonError::into_inner)
+        self.store.lock()
     }
 }
 

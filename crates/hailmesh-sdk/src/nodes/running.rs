@@ -1,12 +1,13 @@
 //! What drivers and riders share: a running node, and waiting for its rides.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use hailmesh_account::Account;
 use hailmesh_account::orders::{FeedPage, Orders};
 use hailmesh_node::config::Settings;
 use hailmesh_types::{Private, Text};
+use parking_lot::Mutex;
 use tokio::time::sleep;
 use tokio_util::sync::DropGuard;
 
@@ -169,7 +170,7 @@ impl Running {
             |event: &NodeEvent| matches!(event, NodeEvent::Market(Ride { .. } | Asked { .. }));
         let new = watch(self.node(), changes_a_ride, || async {
             let plan = self.node().plan().await?;
-            let mut last = last.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut last = last.lock();
             Ok(choose(plan, *last).filter(|view| last.replace(view.ride) != Some(view.ride)))
         });
         self.call(None, new, |view| vec![Cue::of_view(view)]).await

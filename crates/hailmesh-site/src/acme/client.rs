@@ -2,7 +2,7 @@
 
 use std::error::Error as _;
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::{Body, Bytes, to_bytes};
@@ -12,6 +12,7 @@ use hailmesh_api::certificates;
 use instant_acme::{BodyWrapper, BytesResponse, Error, HttpClient, Problem};
 use jiff::Timestamp;
 use jiff::fmt::rfc2822::DateTimeParser;
+use parking_lot::{Mutex, MutexGuard};
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 /// The longest `Retry-After` that is followed: no limit of Let's Encrypt lasts longer.
@@ -38,7 +39,7 @@ impl Client {
     }
 
     fn retry_after(&self) -> MutexGuard<'_, Duration> {
-        self.retry_after.lock().unwrap_or_else(PoisonError::into_inner)
+        self.retry_after.lock()
     }
 
     async fn send(self, request: Request<BodyWrapper<Bytes>>) -> Result<BytesResponse, Error> {

@@ -3,8 +3,8 @@
 use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use tempfile::TempPath;
 
 use super::say;
@@ -16,12 +16,11 @@ static INPUTS: Mutex<Vec<PathBuf>> = Mutex::new(Vec::new());
 /// Notes a file that the command reads, so that no output replaces it.
 pub(crate) fn protect(input: &Path) {
     let real = input.canonicalize().ok().filter(|real| real.is_file());
-    INPUTS.lock().unwrap_or_else(PoisonError::into_inner).extend(real);
+    INPUTS.lock().extend(real);
 }
 
 fn is_input(path: &Path) -> bool {
-    path.canonicalize()
-        .is_ok_and(|real| INPUTS.lock().unwrap_or_else(PoisonError::into_inner).contains(&real))
+    path.canonicalize().is_ok_and(|real| INPUTS.lock().contains(&real))
 }
 
 /// Where an output goes: to its path, or to `NAME.out.EXTENSION` if that is an input.

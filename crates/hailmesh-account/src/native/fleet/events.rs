@@ -1,11 +1,11 @@
 //! The events of all cars in one sequence, which lasts as long as the process.
 
 use std::collections::VecDeque;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use hailmesh_node::market::Update;
 use hailmesh_node::{EVENTS_KEPT, NodeEvent, NodeHandle, NodeUpdate};
 use hailmesh_types::{Cell, Private};
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 
 /// Maximum number of events that are kept for a reader who falls behind.
@@ -82,6 +82,6 @@ impl FleetEvents {
     }
 
     fn kept(&self) -> MutexGuard<'_, VecDeque<FleetEvent>> {
-        self.kept.lock().unwrap_or_else(PoisonError::into_inner)
+        self.kept.lock()
     }
 }

@@ -5,7 +5,6 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Display;
-use std::sync::PoisonError;
 
 use hailmesh_node::orders::{FEED_ENTRIES_KEPT, OrderWrite};
 use hailmesh_node::{NodeError, Store};
@@ -76,7 +75,7 @@ pub(super) struct FleetJournal {
     contents: Mutex<Contents>,
     grown: Notify,
     /// Why the last write or check has failed.
-    failure: std::sync::Mutex<Option<String>>,
+    failure: parking_lot::Mutex<Option<String>>,
 }
 
 fn unavailable(error: impl Display) -> Error {
@@ -183,8 +182,8 @@ impl FleetJournal {
         self.store.close().await;
     }
 
-    fn failure(&self) -> std::sync::MutexGuard<'_, Option<String>> {
-        self.failure.lock().unwrap_or_else(PoisonError::into_inner)
+    fn failure(&self) -> parking_lot::MutexGuard<'_, Option<String>> {
+        self.failure.lock()
     }
 
     fn note(&self, failure: Option<impl Display>) {

@@ -10,14 +10,15 @@ mod plates;
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use futures::StreamExt as _;
 use futures::future::{BoxFuture, join_all};
 use hailmesh_node::{NodeError, NodeHandle, Store};
 use hailmesh_rt::time::{Duration, sleep};
 use hailmesh_types::Message;
+use parking_lot::{Mutex, MutexGuard};
 use tokio_util::sync::CancellationToken;
 
 use self::events::FleetEvents;
@@ -107,7 +108,7 @@ impl Car {
     }
 
     fn running(&self) -> MutexGuard<'_, Result<Account, String>> {
-        self.running.lock().unwrap_or_else(PoisonError::into_inner)
+        self.running.lock()
     }
 
     fn running_account(&self) -> Result<Account, Error> {
@@ -319,7 +320,7 @@ impl Fleet {
     }
 
     fn all(&self) -> MutexGuard<'_, BTreeMap<String, Arc<Car>>> {
-        self.0.cars.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.cars.lock()
     }
 
     fn spawn<F: Future<Output = ()> + Send + 'static>(&self, task: impl FnOnce(Self) -> F) {

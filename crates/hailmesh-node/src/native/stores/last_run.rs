@@ -8,12 +8,12 @@ use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, Seek as _, SeekFrom, Write as _};
 use std::path::PathBuf;
-use std::sync::{Mutex, PoisonError};
 
 use hailmesh_market::journal::{Record, SlotRef};
 use hailmesh_store::orders::{OrderKey, OrderWrite};
 use hailmesh_store::{Error, FileId, Witness};
 use hailmesh_types::{Hash, PublicKey, StatementId};
+use parking_lot::Mutex;
 
 use super::record;
 use crate::native::home::{Existing, Home, HomeError, read_small, write_private_with};
@@ -138,14 +138,14 @@ impl Witness for Run {
             _ => None,
         });
         if let Some(statement) = statement {
-            let (file, last) = &mut *self.last_run.lock().unwrap_or_else(PoisonError::into_inner);
+            let (file, last) = &mut *self.last_run.lock();
             *last = Some(statement);
             warn_unless(
                 file.seek(SeekFrom::Start(STATEMENT_AT))
                     .and_then(|_| file.write_all(&encode_statement(statement))),
             );
         }
-        let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut open = self.open.lock();
         let added = writes.iter().filter_map(|write| match write {
             OrderWrite::Open(key, _) => open.insert(*key).then_some(*key),
             OrderWrite::Ended(key, _) => Some(*key),
@@ -156,7 +156,7 @@ impl Witness for Run {
     }
 
     fn last_statement(&self) -> Option<Statement> {
-        self.last_run.lock().unwrap_or_else(PoisonError::into_inner).1
+        self.last_run.lock().1
     }
 
     fn check(&self) -> Result<(), Error> {

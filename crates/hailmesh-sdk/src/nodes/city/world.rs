@@ -1,7 +1,7 @@
 //! Joins the application's nodes to a simulated run: their homes, their links, and the clock.
 
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use hailmesh_account::MemoryStorage;
@@ -14,6 +14,7 @@ use hailmesh_node::{NodeConfig, NodeEvent};
 use hailmesh_sim::Report;
 use hailmesh_sim::city::{ExternalId, OpenRun, ToExternal};
 use hailmesh_types::{PeerKey, Role};
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::task::AbortHandle;
 use tokio::time::{Instant, sleep_until};
@@ -108,14 +109,14 @@ impl World {
     }
 
     pub(super) fn at_present<T>(&self, act: impl FnOnce(&mut State) -> T) -> Option<T> {
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.lock();
         let state = state.as_mut()?;
         state.run.set_time(u64::try_from(self.opened.elapsed().as_millis()).unwrap_or(u64::MAX));
         Some(act(state))
     }
 
     pub(super) fn close(&self) -> Option<State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner).take()
+        self.state.lock().take()
     }
 
     /// Runs the simulated part of the city and its faults until this time, or until a program fails. Returns that failure.

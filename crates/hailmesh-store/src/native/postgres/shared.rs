@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, RandomState};
-use std::sync::{Arc, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
@@ -19,7 +19,7 @@ const CONNECTIONS_MAX: u8 = 8;
 
 /// A shared connection, by its server's address and its number.
 type Lines = BTreeMap<(String, u8), Weak<Mutex<Line>>>;
-static LINES: std::sync::Mutex<Lines> = std::sync::Mutex::new(BTreeMap::new());
+static LINES: parking_lot::Mutex<Lines> = parking_lot::Mutex::new(BTreeMap::new());
 
 /// One shared connection, over all its sessions.
 #[derive(Default)]
@@ -55,7 +55,7 @@ pub(crate) struct SharedSession {
 
 impl SharedPostgres {
     pub(crate) fn new(server: Postgres, address: &str, identity: &[u8; 32]) -> Self {
-        let mut lines = LINES.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut lines = LINES.lock();
         let known = lines.entry((address.to_owned(), identity[0] % CONNECTIONS_MAX)).or_default();
         let line = known.upgrade().unwrap_or_else(|| {
             let session_tag = RandomState::new().hash_one(address).cast_signed();

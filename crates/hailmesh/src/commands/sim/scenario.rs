@@ -1,7 +1,6 @@
 //! Opens scenarios.
 
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
 
 use hailmesh_node::config::{WrittenPeriods, expand_home};
 use hailmesh_node::home::{MAP_FILE, read_within};
@@ -11,6 +10,7 @@ use hailmesh_sim::scenario::{
 use hailmesh_sim::{Roads, Scenario, built_in_town};
 use hailmesh_sim_tools::trip_files::Reading;
 use hailmesh_types::{Currency, GeoPoint, Money, Period, plain_text};
+use parking_lot::Mutex;
 
 use super::trips;
 use super::wanted::{GRID, Wanted, bad};
@@ -156,7 +156,7 @@ fn town(wanted: &Wanted<'_>) -> Result<Scenario, Failure> {
 fn grid_on(city: &GridCity, path: &Path, uniform_speed_kmh: Option<f64>) -> Result<Scenario, Failure> {
     /// A sweep or a comparison puts many demands on one town, whose routes take seconds to prepare.
     static LAST_TOWN: Mutex<Option<Town>> = Mutex::new(None);
-    let mut last = LAST_TOWN.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut last = LAST_TOWN.lock();
     let known = last.take().filter(|town| town.path == path && town.uniform_speed_kmh == uniform_speed_kmh);
     let town = last.insert(known.map_or_else(|| Town::read(path, uniform_speed_kmh), Ok)?);
     let scenario = city.generate_on(town.roads.clone(), town.centre).map_err(bad)?;

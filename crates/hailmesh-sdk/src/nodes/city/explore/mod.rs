@@ -9,10 +9,10 @@ mod shrink;
 mod variables;
 mod verdict;
 
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use hailmesh_sim::City;
+use parking_lot::Mutex;
 
 pub use self::coverage::Coverage;
 use self::variables::Variables;
@@ -140,7 +140,7 @@ impl Exploration {
             if number == 0 {
                 passed.write_replay();
             }
-            coverage.lock().unwrap_or_else(PoisonError::into_inner).add_run(&passed.strikes);
+            coverage.lock().add_run(&passed.strikes);
             Ok(())
         });
         match stopped.map(|(_, failure)| failure).transpose()? {
@@ -150,7 +150,7 @@ impl Exploration {
             }
             Some(failure) => Err(self.investigate(execute, failure)),
             None => {
-                let coverage = coverage.into_inner().unwrap_or_else(PoisonError::into_inner);
+                let coverage = coverage.into_inner();
                 if coverage.faults() == 0 && runs > 1 && !self.limits.kinds.is_empty() {
                     eprintln!(
                         "warning: no fault has struck; faults strike only the nodes on the network that `program` passes"

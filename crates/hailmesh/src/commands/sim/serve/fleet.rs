@@ -1,13 +1,14 @@
 //! A fleet in the city. It is the one of `hailmesh fleet`, whose cars are nodes of the city.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use futures::future::BoxFuture;
 use hailmesh_account::{Account, CarHost, FIX_TTL_DEFAULT, Fleet};
 use hailmesh_sdk::{AnyNode, Driver, Network};
 use hailmesh_store::Store;
 use hailmesh_types::GeoPoint;
+use parking_lot::{Mutex, MutexGuard};
 
 use super::schemas::NewNode;
 
@@ -38,7 +39,7 @@ impl CityFleet {
 
     /// The nodes of the cars, by their names.
     pub(super) fn cars(&self) -> MutexGuard<'_, BTreeMap<String, AnyNode>> {
-        self.cars.lock().unwrap_or_else(PoisonError::into_inner)
+        self.cars.lock()
     }
 }
 

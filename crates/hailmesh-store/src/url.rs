@@ -1,10 +1,12 @@
 //! The address of a journal.
 
+use std::borrow::Cow;
 use std::fmt;
 use std::path::PathBuf;
 use std::str::FromStr;
 
 use hailmesh_types::Private;
+use url::Url;
 
 use crate::Error;
 
@@ -88,33 +90,19 @@ impl fmt::Debug for StoreUrl {
     }
 }
 
-/// The names and values in the query of a URL.
-pub(crate) fn parameters(url: &str) -> impl Iterator<Item = (&str, Option<&str>)> {
-    let query = url.split_once('?').map_or("", |(_, query)| query);
-    let parts = query.split('&').filter(|part| !part.is_empty());
-    parts.map(|part| part.split_once('=').map_or((part, None), |(name, value)| (name, Some(value))))
-}
-
 /// Whether no part of a password has strayed into the port, path, query or fragment of a URL. That happens to a pasted
 /// password with one of `/?#&`, and the result may still be a valid URL, as in `postgres://user:123?abc@host`.
 fn is_well_formed(url: &str) -> bool {
-    let Some((_, rest)) = url.split_once("://") else { return false };
-    let place = rest.split_once('?').map_or(rest, |(place, _)| place);
-    let (authority, path) = place.split_once('/').unwrap_or((place, ""));
-    let host = authority.rsplit_once('@').map_or(authority, |(_, host)| host);
-    let port = host.rsplit_once(':').map(|(_, port)| port).filter(|_| !host.ends_with(']'));
-    let is_parameter = |(name, value): (&str, Option<&str>)| {
-        !name.contains('@')
-            && value.is_some_and(|value| !value.contains('@') || TEXT_PARAMETERS.contains(&name))
+    let is_parameter = |(name, value): (Cow<'_, str>, Cow<'_, str>)| {
+        TEXT_PARAMETERS.contains(&&*name) || !(value.is_empty() || name.contains('@') || value.contains('@'))
     };
-    port.is_none_or(|port| port.bytes().all(|byte| byte.is_ascii_digit()))
-        && !path.contains('@')
-        && !url.contains('#')
-        && parameters(url).all(is_parameter)
+    Url::parse(url).is_ok_and(|url| {
+        url.fragment().is_none() && !url.path().contains('@') && url.query_pairs().all(is_parameter)
+    })
 }
 
 /// A URL with `***` in place of each password, in the authority or in a parameter. Of a text that has an unknown form
-/// and may hold a password, only the scheme stays.
+/// and may hold a password, only the scheme stays. All else keeps its spelling, because homes know their store by it.
 pub(crate) fn redacted(url: &str) -> String {
     let Some((scheme, rest)) = url.split_once("://") else {
         let may_have_password = url.contains('@') || url.to_ascii_lowercase().contains("password");

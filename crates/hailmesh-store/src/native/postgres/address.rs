@@ -5,9 +5,9 @@ use std::str::FromStr;
 use std::{env, io};
 
 use sqlx::postgres::{PgConnectOptions, PgSslMode};
+use url::Url;
 
 use crate::Tls;
-use crate::url::parameters;
 
 /// The options of a connection to this address, or what is wrong with it.
 ///
@@ -74,12 +74,13 @@ fn is_loopback(host: &str) -> bool {
 }
 
 /// The last value of a parameter with one of these names.
-fn parameter<'a>(address: &'a str, names: &[&str]) -> Option<&'a str> {
-    parameters(address).filter(|(name, _)| names.contains(name)).last()?.1
+fn parameter(address: &str, names: &[&str]) -> Option<String> {
+    let url = Url::parse(address).ok()?;
+    Some(url.query_pairs().filter(|(name, _)| names.contains(&&**name)).last()?.1.into_owned())
 }
 
 /// That value, or else the one of the environment.
 fn setting(address: &str, names: &[&str], variable: &str) -> Option<String> {
-    let value = parameter(address, names).map(str::to_owned).or_else(|| env::var(variable).ok());
+    let value = parameter(address, names).or_else(|| env::var(variable).ok());
     value.filter(|value| !value.is_empty())
 }

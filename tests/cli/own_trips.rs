@@ -1,6 +1,7 @@
 //! A user's own trips, as spreadsheets and other programs write them. `own_town` is a made-up scenario with 12 trips
 //! and 3 cars, of which each test changes a part.
 
+use std::assert_matches;
 use std::fs;
 use std::path::Path;
 use std::process::Command;
@@ -98,10 +99,7 @@ impl Outcome {
     #[track_caller]
     fn assert_left_out(&self, rows: u64, first: &str) {
         let left_out = self.left_out();
-        assert!(
-            matches!(&left_out[..], [(example, count)] if *count == rows && example.contains(first)),
-            "{left_out:?}"
-        );
+        assert_matches!(&left_out[..], [(example, count)] if *count == rows && example.contains(first));
         assert!(self.said.contains(first), "{}", self.said);
     }
 

@@ -1,6 +1,8 @@
 //! A driver that bills waiting which never was, over real connections: the rider's node signs
 //! nothing of it and asks its user.
 
+use std::assert_matches;
+
 use ed25519_dalek::SigningKey;
 use hailmesh_node::NodeEvent;
 use hailmesh_node::market::codes::Objection;
@@ -60,15 +62,9 @@ async fn an_hour_that_never_was(arrives: bool) {
         })
         .await;
     if arrives {
-        assert!(
-            matches!(objection, Objection::Waiting { counted_ms: counted, .. } if counted < Duration::from_secs(60)),
-            "{objection:?}"
-        );
+        assert_matches!(objection, Objection::Waiting { counted_ms: counted, .. } if counted < Duration::from_secs(60));
     } else {
-        assert!(
-            matches!(objection, Objection::NotArrived { sum: charged } if charged.amount.minor() == HOUR),
-            "{objection:?}"
-        );
+        assert_matches!(objection, Objection::NotArrived { sum: charged } if charged.amount.minor() == HOUR);
     }
     let asked = rider.node.ride(ride).await.unwrap().unwrap();
     assert_eq!(asked.state, RideState::InProgress);

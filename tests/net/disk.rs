@@ -1,6 +1,8 @@
 //! A full journal: the node makes no new promises, keeps the earlier ones, and continues
 //! when there is room again.
 
+use std::assert_matches;
+
 use hailmesh_node::wire::RideState;
 use hailmesh_node::{NodeError, NodeEvent};
 use sqlx::ConnectOptions as _;
@@ -43,7 +45,7 @@ async fn a_full_disk_signs_nothing_keeps_everything_and_goes_on_with_room() {
     assert!(status.findings[0].what.contains("signs and offers nothing"), "{:?}", status.findings);
     assert_eq!(status.last_error.as_ref().map(|last| &last.what), Some(&problem.what));
     let refused = driver.node.rides().await;
-    assert!(matches!(&refused, Err(NodeError::Store(why)) if why.contains("full")), "{refused:?}");
+    assert_matches!(&refused, Err(NodeError::Store(why)) if why.contains("full"));
     // There was no offer, so the rider asked no driver.
     let theirs = newcomer.node.ride(asked).await.unwrap().unwrap();
     assert_eq!((theirs.state, theirs.asked, theirs.agreement), (RideState::Requested, 0, None));

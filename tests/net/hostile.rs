@@ -1,6 +1,7 @@
 //! Invalid data on every protocol: the node keeps running, counts the data and lowers the
 //! sender's score, and honest users are not affected.
 
+use std::assert_matches;
 use std::collections::BTreeSet;
 use std::iter;
 
@@ -237,7 +238,7 @@ async fn raw_streams(driver: &Person) {
     let answer = raw.ask(padded(10, 512)).await.expect("an answer");
     let frame = hailmesh_node::wire::unpad(&answer).unwrap();
     let content = Frame::decode(frame).unwrap().content;
-    assert!(matches!(content, FrameContent::Refused(_)), "{content:?}");
+    assert_matches!(content, FrameContent::Refused(_));
 }
 
 /// Checks that the honest ride is the only one.

@@ -1,5 +1,6 @@
 //! The common behaviour of all stores.
 
+use std::assert_matches;
 use std::collections::BTreeSet;
 use std::future::Future;
 use std::pin::Pin;
@@ -90,7 +91,7 @@ async fn a_new_journal_is_empty(place: &Place) {
     assert!(["memory", "browser", "sqlite", "postgres"].contains(&store.kind()));
     if place.is_kept() {
         store.close().await;
-        assert!(matches!(store.load().await, Err(Error::Unavailable { .. })), "closed is closed");
+        assert_matches!(store.load().await, Err(Error::Unavailable { .. }), "closed is closed");
     }
 }
 
@@ -340,7 +341,7 @@ async fn what_contradicts_is_refused(place: &Place) {
     ];
     for (what, batch) in refused {
         let error = store.append(&batch).await.expect_err(what);
-        assert!(matches!(error, Error::Conflict { .. }), "{what}: {error}");
+        assert_matches!(error, Error::Conflict { .. }, "{what}: {error}");
         assert_eq!(store.load().await.as_ref(), Ok(&before), "{what} left something behind");
     }
     let store = place.reopen(store).await;
@@ -377,10 +378,10 @@ async fn a_conflict_takes_everything_back(place: &Place) {
     let refusal = Record::Bound(bound(slot(1, 3), Role::Driver));
     let mut batch = changes.clone();
     batch.push(refusal.clone());
-    assert!(matches!(store.append(&batch).await, Err(Error::Conflict { .. })));
+    assert_matches!(store.append(&batch).await, Err(Error::Conflict { .. }));
     assert_eq!(store.load().await.as_ref(), Ok(&before));
     let group = [changes.clone(), vec![refusal], vec![Record::Ban { key: key(7), until: None }]];
-    assert!(matches!(store.append_all(&group).await, Err(Error::Conflict { .. })));
+    assert_matches!(store.append_all(&group).await, Err(Error::Conflict { .. }));
     let store = place.reopen(store).await;
     assert_eq!(store.load().await.as_ref(), Ok(&before));
     store.append_all(&[changes, vec![]]).await.expect("without the refusal it is stored");
@@ -428,10 +429,10 @@ async fn several_drivers_and_riders(place: &Place) {
     store.append(&[Record::Bound(bound(other_lane, Role::Driver))]).await.expect("another in lane 1");
     store.append(&[Record::Bound(bound(slot(3, 0), Role::Rider))]).await.expect("a rider");
     store.append(&[Record::Bound(bound(slot(5, 0), Role::Rider))]).await.expect("two wanted rides");
-    assert!(matches!(store.append(&accepted(2, 0)).await, Err(Error::Conflict { .. })), "lane 0 is taken");
+    assert_matches!(store.append(&accepted(2, 0)).await, Err(Error::Conflict { .. }), "lane 0 is taken");
     store.append(&[ended(slot(1, 0), Outcome::HoldLapsed)]).await.expect("it ends");
     store.append(&accepted(2, 0)).await.expect("lane 0 is free");
-    assert!(matches!(store.append(&accepted(1, 1)).await, Err(Error::Conflict { .. })), "lane 0 is taken");
+    assert_matches!(store.append(&accepted(1, 1)).await, Err(Error::Conflict { .. }), "lane 0 is taken");
     store.close().await;
 }
 
@@ -447,7 +448,7 @@ async fn an_erased_key_stays_erased(place: &Place) {
     assert_eq!(records[..2], [Record::Key(blank.clone()), Record::KeyErased { key: key(1) }]);
     assert!(records.contains(&Record::Bound(bound(slot(1, 0), Role::Driver))), "its rides stay");
     for revived in [Record::Key(key_record(1, Role::Driver)), Record::Key(blank)] {
-        assert!(matches!(store.append(&[revived]).await, Err(Error::Conflict { .. })));
+        assert_matches!(store.append(&[revived]).await, Err(Error::Conflict { .. }));
     }
     // Of many erased keys without slots, only the newest are loaded.
     for number in 10..100 {
@@ -672,7 +673,7 @@ async fn great_numbers_are_refused(place: &Place) {
         Record::Bound(bound(SlotRef { slot: 1 << 63, ..slot(1, 0) }, Role::Driver)),
     ] {
         let error = store.append(&[record]).await.expect_err("too great");
-        assert!(matches!(error, Error::Conflict { .. }), "{error}");
+        assert_matches!(error, Error::Conflict { .. });
     }
     assert_eq!(store.load().await, before);
     store.append(&[Record::SeqReserved { key: key(1), below: i64::MAX as u64 }]).await.expect("the greatest");

@@ -1,6 +1,7 @@
 //! A process that is killed at any moment has lost no record that the store has
 //! acknowledged.
 
+use std::assert_matches;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
@@ -153,7 +154,7 @@ async fn a_second_process_is_refused_until_the_first_is_dead() {
     let mut first = Writer::start(&path);
     while !first.says().expect("it goes on").starts_with("OPEN") {}
     let error = place.try_open().await.expect_err("in use");
-    assert!(matches!(error, Error::InUse { .. }), "{error}");
+    assert_matches!(error, Error::InUse { .. });
     first.kill();
     place.open().await.close().await;
 }

@@ -1,5 +1,6 @@
 //! Errors in the file of a journal, which the store must never make worse.
 
+use std::assert_matches;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -55,7 +56,7 @@ async fn a_second_opening_is_refused() {
     let store = place.open().await;
     for _ in 0..2 {
         let error = place.try_open().await.expect_err("in use");
-        assert!(matches!(&error, Error::InUse { what } if what.contains("hailmesh.db")), "{error}");
+        assert_matches!(&error, Error::InUse { what } if what.contains("hailmesh.db"));
         store.append_all(&life(0)).await.expect("the first goes on");
     }
     store.close().await;
@@ -68,7 +69,7 @@ async fn another_identity_is_refused() {
     let path = written(&place).await;
     let url = StoreUrl::Sqlite(path.clone());
     let error = Store::open(&url, &key(5), Options::default()).await.expect_err("not ours");
-    assert!(matches!(error, Error::OtherIdentity { .. }), "{error}");
+    assert_matches!(error, Error::OtherIdentity { .. });
     open(&path).await.expect("the owner can open it").close().await;
 }
 
@@ -97,10 +98,7 @@ async fn a_cut_file_is_refused_and_left_alone() {
         let path = folder.path().join("cut.db");
         fs::write(&path, &whole[..cut]).expect("written");
         let Err(error) = open(&path).await else { panic!("cut at {cut}: opened") };
-        assert!(
-            matches!(&error, Error::Corrupt { what, .. } if what.contains("cut.db")),
-            "cut at {cut}: {error}"
-        );
+        assert_matches!(&error, Error::Corrupt { what, .. } if what.contains("cut.db"), "cut at {cut}: {error}");
         assert!(fs::read(&path).expect("still there") == whole[..cut], "cut at {cut}: changed");
     }
 }
@@ -121,7 +119,7 @@ async fn other_files_are_refused_and_left_alone() {
     for path in [&text, &foreign] {
         let before = fs::read(path).expect("read");
         let error = open(path).await.expect_err("not ours");
-        assert!(matches!(error, Error::Corrupt { .. }), "{}: {error}", path.display());
+        assert_matches!(error, Error::Corrupt { .. }, "{}: {error}", path.display());
         assert!(fs::read(path).expect("still there") == before, "{}: changed", path.display());
     }
     let mut other = SqliteConnectOptions::new().filename(&foreign).connect().await.expect("opened");
@@ -130,9 +128,9 @@ async fn other_files_are_refused_and_left_alone() {
     other.close().await.expect("closed");
 
     let error = open(folder.path()).await.expect_err("a folder");
-    assert!(matches!(error, Error::BadUrl { .. }), "{error}");
+    assert_matches!(error, Error::BadUrl { .. });
     let error = open(&foreign.join("below-a-file.db")).await.expect_err("no folder");
-    assert!(matches!(error, Error::Unavailable { .. }), "{error}");
+    assert_matches!(error, Error::Unavailable { .. });
 }
 
 #[tokio::test]
@@ -148,7 +146,7 @@ async fn damaged_pages_are_found() {
         fs::write(&path, &damaged).expect("written");
         match open(&path).await {
             Err(error) => {
-                assert!(matches!(error, Error::Corrupt { .. }), "page {page}: {error}");
+                assert_matches!(error, Error::Corrupt { .. }, "page {page}: {error}");
                 refused += 1;
             }
             // A page without data.
@@ -166,7 +164,7 @@ async fn a_log_without_its_database_is_refused() {
     crate::crash::leave_behind(&path, 5);
     fs::remove_file(&path).expect("lost");
     let error = open(&path).await.expect_err("half of it is gone");
-    assert!(matches!(&error, Error::Corrupt { detail, .. } if detail.contains("lost.db-wal")), "{error}");
+    assert_matches!(&error, Error::Corrupt { detail, .. } if detail.contains("lost.db-wal"));
     assert!(!path.exists() && folder.path().join("lost.db-wal").exists());
 }
 
@@ -200,7 +198,7 @@ async fn a_newer_schema_is_refused() {
     sqlx::raw_sql(newer).execute(&mut raw).await.expect("written");
     raw.close().await.expect("closed");
     let error = open(&path).await.expect_err("too new");
-    assert!(matches!(error, Error::Newer { found: 9999, .. }), "{error}");
+    assert_matches!(error, Error::Newer { found: 9999, .. });
 }
 
 #[tokio::test]
@@ -211,7 +209,7 @@ async fn a_changed_schema_is_refused() {
     sqlx::raw_sql("UPDATE _sqlx_migrations SET checksum = x'00'").execute(&mut raw).await.expect("written");
     raw.close().await.expect("closed");
     let error = open(&path).await.expect_err("not the schema of this program");
-    assert!(matches!(error, Error::Corrupt { .. }), "{error}");
+    assert_matches!(error, Error::Corrupt { .. });
 }
 
 #[tokio::test]
@@ -227,7 +225,7 @@ async fn a_row_that_makes_no_sense_is_damage() {
     raw.close().await.expect("closed");
     let store = open(&path).await.expect("its pages are whole");
     let error = store.load().await.expect_err("but it makes no sense");
-    assert!(matches!(&error, Error::Corrupt { detail, .. } if detail.contains("statements")), "{error}");
+    assert_matches!(&error, Error::Corrupt { detail, .. } if detail.contains("statements"));
     store.close().await;
 }
 
@@ -246,12 +244,12 @@ async fn a_full_disk_loses_nothing() {
             Err(error) => break error,
         }
     };
-    assert!(matches!(&error, Error::Unavailable { detail, .. } if detail.contains("full")), "{error}");
+    assert_matches!(&error, Error::Unavailable { detail, .. } if detail.contains("full"));
     assert!(done > 20, "{done} batches");
     let expected = prefixes(&batches[..done]).await.pop().expect("one state more than batches");
     // The same store can still read, and still has no room.
     assert_eq!(store.load().await.as_ref(), Ok(&expected));
-    assert!(matches!(store.append(&batches[done]).await, Err(Error::Unavailable { .. })));
+    assert_matches!(store.append(&batches[done]).await, Err(Error::Unavailable { .. }));
     assert_eq!(store.load().await.as_ref(), Ok(&expected));
     store.close().await;
     assert!(fs::metadata(&path).expect("there").len() <= 300 * 1_024);

@@ -1,5 +1,6 @@
 //! The journal of a browser, over values in memory that can fail. `tests/cli/phones.rs` runs it on IndexedDB.
 
+use std::assert_matches;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
@@ -60,7 +61,7 @@ async fn after_a_failed_write_it_holds_what_the_store_holds() {
         let store = Place::Browser(values.clone()).open().await;
         let record = [Record::Key(key_record(1, Role::Rider))];
         *values.fails.lock().unwrap() = Some(is_durable);
-        assert!(matches!(store.append(&record).await, Err(Error::Unavailable { .. })));
+        assert_matches!(store.append(&record).await, Err(Error::Unavailable { .. }));
         assert_eq!(store.load().await.unwrap(), record[..usize::from(is_durable)]);
     }
 }
@@ -88,7 +89,7 @@ async fn a_newer_a_damaged_and_a_foreign_journal_are_refused_and_left_alone() {
         assert_eq!(*values.rows.lock().unwrap(), before);
         error
     };
-    assert!(matches!(refused("format", &[3], 250).await, Error::Newer { found: 3, known: 2, .. }));
-    assert!(matches!(refused("slot/00", &[1, 1, 99], 250).await, Error::Corrupt { .. }));
-    assert!(matches!(refused("probe", &[], 1).await, Error::OtherIdentity { .. }));
+    assert_matches!(refused("format", &[3], 250).await, Error::Newer { found: 3, known: 2, .. });
+    assert_matches!(refused("slot/00", &[1, 1, 99], 250).await, Error::Corrupt { .. });
+    assert_matches!(refused("probe", &[], 1).await, Error::OtherIdentity { .. });
 }

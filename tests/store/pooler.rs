@@ -1,5 +1,7 @@
 //! A journal behind PgBouncer, and what an address says about TLS.
 
+use std::assert_matches;
+
 use hailmesh_store::{Error, Options, Store, StoreUrl, Tls};
 use sqlx::postgres::PgConnectOptions;
 use sqlx::{ConnectOptions, Connection};
@@ -30,7 +32,7 @@ async fn only_session_pooling_is_accepted() {
             let place = behind("session");
             let store = place.open().await;
             store.append_all(&life(1)).await.expect("stored");
-            assert!(matches!(place.try_open().await, Err(Error::InUse { .. })));
+            assert_matches!(place.try_open().await, Err(Error::InUse { .. }));
             let records = store.load().await;
             let store = place.reopen(store).await;
             assert_eq!(store.load().await, records);

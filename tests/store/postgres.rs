@@ -1,5 +1,6 @@
 //! The suite on a real Postgres server, and the errors that only a server can have.
 
+use std::assert_matches;
 use std::future::{Future, poll_fn};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::Pin;
@@ -170,7 +171,7 @@ async fn one_user_at_a_time(server: &Server) {
     let first = place(server, 201);
     let store = first.open().await;
     let error = first.try_open().await.expect_err("in use");
-    assert!(matches!(error, Error::InUse { .. }), "{error}");
+    assert_matches!(error, Error::InUse { .. });
     store.append_all(&life(1)).await.expect("the first goes on");
     // Another identity has its own schema on the same server.
     let second = place(server, 202);
@@ -190,11 +191,11 @@ async fn one_user_at_a_time(server: &Server) {
     let thief = first.open().await;
     let error =
         store.append(&[ended(slot(1, 1), hailmesh_wire::Outcome::HoldLapsed)]).await.expect_err("taken");
-    assert!(matches!(error, Error::InUse { .. }), "{error}");
+    assert_matches!(error, Error::InUse { .. });
     thief.close().await;
     // Even if the lock is free again, the data of this store is out of date.
     let error = store.load().await.expect_err("taken");
-    assert!(matches!(error, Error::InUse { .. }), "{error}");
+    assert_matches!(error, Error::InUse { .. });
     store.close().await;
     let store = first.open().await;
     assert!(store.load().await.expect("loaded").contains(&Record::Bound(bound(slot(1, 1), Role::Driver))));
@@ -223,7 +224,7 @@ async fn a_newer_schema_is_refused(server: &Server) {
     raw.close().await.expect("closed");
     let inspected = Store::inspect(&place.url(), Some(&place.identity()), Options::default()).await;
     for error in [place.try_open().await.err(), inspected.err()] {
-        assert!(matches!(error, Some(Error::Newer { found: 9999, .. })), "{error:?}");
+        assert_matches!(error, Some(Error::Newer { found: 9999, .. }));
     }
 }
 
@@ -235,12 +236,12 @@ async fn bad_addresses(server: &Server) {
     ] {
         let url: StoreUrl = address.parse().expect("an address");
         let error = Store::open(&url, &key(1), quick.clone()).await.expect_err("no such place");
-        assert!(matches!(error, Error::Unavailable { .. }), "{error}");
+        assert_matches!(error, Error::Unavailable { .. });
         assert!(!format!("{error} {error:?}").contains("geheim"), "{error}");
     }
     let url: StoreUrl = "postgres://u:geheim@127.0.0.1:99999/x".parse().expect("the form of an address");
     let error = Store::open(&url, &key(1), quick).await.expect_err("no address");
-    assert!(matches!(error, Error::BadUrl { .. }), "{error}");
+    assert_matches!(error, Error::BadUrl { .. });
     assert!(!format!("{error} {error:?}").contains("geheim"), "{error}");
 }
 
@@ -255,7 +256,7 @@ async fn a_server_that_goes_away(server: &mut Server) {
     server.crash();
     for _ in 0..2 {
         let error = store.append(&batches[6]).await.expect_err("the server is gone");
-        assert!(matches!(error, Error::Unavailable { .. }), "{error}");
+        assert_matches!(error, Error::Unavailable { .. });
     }
     assert!(store.check().await.is_err(), "and it says so");
     server.restart().await;

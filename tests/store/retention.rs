@@ -1,5 +1,6 @@
 //! A running node and the rides in its journal: what it forgets, when, and what it still lists.
 
+use std::assert_matches;
 use std::path::Path;
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -143,10 +144,7 @@ async fn a_released_home_forgets_at_its_users_word() {
         let refused = node.erase_contacts(EndedRides::One(ride(1))).await;
         assert_eq!(refused, Err(Refusal::UnknownRide { ride: ride(1) }.into()));
         let refused = node.erase_contacts(EndedRides::One(open.ride)).await;
-        assert!(
-            matches!(refused, Err(hailmesh_node::NodeError::Refused(Refusal::WrongState { .. }))),
-            "{refused:?}"
-        );
+        assert_matches!(refused, Err(hailmesh_node::NodeError::Refused(Refusal::WrongState { .. })));
         assert_eq!(node.erase_contacts(EndedRides::One(ended[0].ride)).await, Ok(1));
         assert_eq!(node.erase_contacts(EndedRides::Before(open.created)).await, Ok(2));
         for before in ended {

@@ -1,5 +1,6 @@
 //! Journals of other versions: earlier ones open whole, newer ones stay untouched.
 
+use std::assert_matches;
 use std::borrow::Cow;
 use std::fs;
 use std::path::Path;
@@ -119,7 +120,7 @@ async fn a_newer_journal_stays_byte_for_byte() {
         }
         let before = files(&home.home());
         for error in [condition(&home.url(), &home).await.err(), home.open().await.err()] {
-            assert!(matches!(error, Some(Error::Newer { found: 9999, .. })), "{error:?}");
+            assert_matches!(error, Some(Error::Newer { found: 9999, .. }));
             assert!(files(&home.home()) == before, "changed: {release}, killed: {was_killed}");
         }
     }
@@ -129,16 +130,16 @@ async fn a_newer_journal_stays_byte_for_byte() {
 async fn an_inspection_gives_the_errors_of_an_opening() {
     let home = Released::unpack(SECOND, "driver");
     let error = Store::inspect(&home.url(), Some(&key(1)), Options::default()).await.err();
-    assert!(matches!(error, Some(Error::OtherIdentity { .. })), "{error:?}");
+    assert_matches!(error, Some(Error::OtherIdentity { .. }));
     let store = home.open().await.expect("opened");
-    assert!(matches!(condition(&home.url(), &home).await, Err(Error::InUse { .. })));
+    assert_matches!(condition(&home.url(), &home).await, Err(Error::InUse { .. }));
     takes_the_greatest_fare(&store).await;
     store.close().await;
     let whole = fs::read(home.path()).expect("read");
     for cut in [0, 100, whole.len() / 2, whole.len() - 1] {
         fs::write(home.path(), &whole[..cut]).expect("written");
         let error = condition(&home.url(), &home).await.err();
-        assert!(matches!(error, Some(Error::Corrupt { .. })), "cut at {cut}: {error:?}");
+        assert_matches!(error, Some(Error::Corrupt { .. }), "cut at {cut}: {error:?}");
     }
     fs::remove_file(home.path()).expect("removed");
     assert_eq!(condition(&home.url(), &home).await, Ok(Condition::Absent));
@@ -163,7 +164,7 @@ pub(crate) async fn on_postgres(server: &Server) {
                  CREATE TRIGGER fault BEFORE UPDATE ON _sqlx_migrations FOR EACH ROW EXECUTE FUNCTION fault()";
             run(&mut raw, fault.to_owned()).await;
             let error = place.try_open().await.expect_err("cut");
-            assert!(matches!(error, Error::Unavailable { .. }), "{error}");
+            assert_matches!(error, Error::Unavailable { .. });
             // This waits for the end of the killed session, which has locked the table.
             run(&mut raw, "DROP FUNCTION fault CASCADE".to_owned()).await;
             let contacts = sqlx::query("SELECT 1 FROM secrets WHERE purpose = 6").fetch_all(&mut raw).await;
@@ -174,7 +175,7 @@ pub(crate) async fn on_postgres(server: &Server) {
         home.is_whole_in(&store).await;
         assert_eq!(store.contacts_spared_until(day(1)).await, Ok(day(31)));
         takes_the_greatest_fare(&store).await;
-        assert!(matches!(condition(&place.url(), &home).await, Err(Error::InUse { .. })));
+        assert_matches!(condition(&place.url(), &home).await, Err(Error::InUse { .. }));
         store.close().await;
         assert_eq!(condition(&place.url(), &home).await, Ok(Condition::Current));
     }

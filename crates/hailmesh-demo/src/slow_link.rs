@@ -202,6 +202,8 @@ async fn delay(
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     async fn slow_link(latency_ms: RangeInclusive<u32>) -> (SlowLink, TcpListener) {
@@ -248,8 +250,8 @@ mod tests {
         assert_eq!(far.read_u8().await.unwrap(), b'?');
         let at = slow_link.at();
         drop(slow_link);
-        assert!(matches!(far.read(&mut [0; 1]).await, Ok(0) | Err(_)));
-        assert!(matches!(near.read(&mut [0; 1]).await, Ok(0) | Err(_)));
+        assert_matches!(far.read(&mut [0; 1]).await, Ok(0) | Err(_));
+        assert_matches!(near.read(&mut [0; 1]).await, Ok(0) | Err(_));
         assert!(TcpStream::connect(at).await.is_err());
     }
 
@@ -258,6 +260,6 @@ mod tests {
         let (slow_link, node) = slow_link(1..=1).await;
         drop(node);
         let mut near = TcpStream::connect(slow_link.at()).await.unwrap();
-        assert!(matches!(near.read(&mut [0; 1]).await, Ok(0) | Err(_)));
+        assert_matches!(near.read(&mut [0; 1]).await, Ok(0) | Err(_));
     }
 }

@@ -74,6 +74,7 @@ fn work_of(bytes: &[u8]) -> Option<u8> {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
     use std::fs;
 
     use hailmesh_node::home::{Existing, Home, write_private};
@@ -100,16 +101,16 @@ mod tests {
         assert!(bytes.starts_with(b"age-encryption.org/v1"));
         assert_eq!(IdentityKey::load(&home, pass("correct horse")).unwrap().public(), key.public());
         let wrong = IdentityKey::load(&home, pass("battery")).unwrap_err();
-        assert!(matches!(wrong, KeyFileError::WrongPassphrase { .. }), "{wrong}");
+        assert_matches!(wrong, KeyFileError::WrongPassphrase { .. });
         for none in [None, pass("")] {
             let missing = IdentityKey::load(&home, none).unwrap_err();
-            assert!(matches!(missing, KeyFileError::PassphraseNeeded { .. }), "{missing}");
+            assert_matches!(missing, KeyFileError::PassphraseNeeded { .. });
         }
         let mut damaged = bytes;
         *damaged.last_mut().unwrap() ^= 1;
         fs::write(home.key(), &damaged).unwrap();
         let refused = IdentityKey::load(&home, pass("correct horse")).unwrap_err();
-        assert!(matches!(refused, KeyFileError::Corrupt { .. }), "{refused}");
+        assert_matches!(refused, KeyFileError::Corrupt { .. });
     }
 
     #[test]
@@ -121,7 +122,7 @@ mod tests {
         let weak = age::encrypt(&recipient, &plain).unwrap();
         write_private(&home.key(), &weak, Existing::Replace).unwrap();
         let refused = IdentityKey::load(&home, pass("x")).unwrap_err();
-        assert!(matches!(refused, KeyFileError::Work { log2: 10, .. }), "{refused}");
+        assert_matches!(refused, KeyFileError::Work { log2: 10, .. });
     }
 
     #[test]
@@ -137,8 +138,8 @@ mod tests {
         assert!(first.start_mark().exists() && !second.start_mark().exists(), "an imported key is not new");
         assert!(IdentityKey::is_encrypted(&second).unwrap());
         let again = IdentityKey::import(&second, &file, pass("secret")).unwrap_err();
-        assert!(matches!(again, KeyFileError::Exists { .. }), "{again}");
-        assert!(matches!(IdentityKey::create(&first, None), Err(KeyFileError::Exists { .. })));
+        assert_matches!(again, KeyFileError::Exists { .. });
+        assert_matches!(IdentityKey::create(&first, None), Err(KeyFileError::Exists { .. }));
         assert!(!format!("{key:?}").contains(&key.public().to_string()), "Debug shows a short hash only");
     }
 }

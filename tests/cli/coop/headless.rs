@@ -1,5 +1,7 @@
 //! A member's node follows its co-op without its API.
 
+use std::assert_matches;
+
 use hailmesh_sdk::{Driver, Error, Network, Rider, Trip};
 use serde_json::Value;
 
@@ -48,7 +50,7 @@ async fn embedded_nodes_join_by_the_link_and_ride() -> Result<(), Box<dyn std::e
     let (pickup, goal) = ("40.7580,-73.9855".parse()?, "40.7590,-73.9855".parse()?);
     let (listen, home) = ("/ip4/127.0.0.1/tcp/0", |name| homes.path().join(name));
     let car = || Driver::at(pickup).set("network.listen", listen).set("network.mdns", false);
-    assert!(matches!(car().start(&network).await, Err(Error::Invalid(_))), "a member needs a home");
+    assert_matches!(car().start(&network).await, Err(Error::Invalid(_)), "a member needs a home");
     let driver = car().home(home("driver")).start(&network).await?;
     office.approve(&driver.enrol(DRIVER, LICENCE, PLATE).await?.ok_or("no code")?);
 
@@ -66,6 +68,6 @@ async fn embedded_nodes_join_by_the_link_and_ride() -> Result<(), Box<dyn std::e
     driver.stop().await;
     serving.terminate();
     car().home(home("driver")).start(&network).await?;
-    assert!(matches!(car().home(home("new")).start(&network).await, Err(Error::Coop(_))));
+    assert_matches!(car().home(home("new")).start(&network).await, Err(Error::Coop(_)));
     Ok(())
 }

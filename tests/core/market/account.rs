@@ -1,5 +1,7 @@
 //! The account of a ride between two marketplaces (P36): what reaches the other side, and who is charged for waiting.
 
+use std::assert_matches;
+
 use hailmesh_market::codes::Refusal;
 use hailmesh_market::{Action, Completion, Correction, MovementEntry, NoteCommand, RideId};
 use hailmesh_wire::{Balance, Complete, MovementKind, PaymentMethod, RideState};
@@ -144,11 +146,11 @@ fn waiting_and_a_no_show_count_only_at_the_pickup_also_for_a_hidden_car() {
         pair.drive(Action::Arrive).unwrap();
         pair.world.run(600_000);
         assert_eq!(pair.world.warned(driver, "waiting counts only once the car is there"), 1);
-        assert!(matches!(pair.drive(Action::NoShow), Err(Refusal::NotAtPickup { .. })));
+        assert_matches!(pair.drive(Action::NoShow), Err(Refusal::NotAtPickup { .. }));
 
         pair.drive(|_| Action::Move(place(HERE))).unwrap();
         pair.world.run(20_000);
-        assert!(matches!(pair.drive(Action::NoShow), Err(Refusal::TooEarly { .. })));
+        assert_matches!(pair.drive(Action::NoShow), Err(Refusal::TooEarly { .. }));
         pair.world.run(220_000);
         pair.board();
         pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();

@@ -1,5 +1,7 @@
 //! Every step of P13.7 and P13.8 stops what it is for, and nothing moves before a signature is checked.
 
+use std::assert_matches;
+
 use crate::common::*;
 use ed25519_dalek::SigningKey;
 use hailmesh_market::Role;
@@ -543,9 +545,9 @@ fn certificates_of_requests_are_checked_the_same_way() {
         node.admission.verify_certificates(now, &signer, role, start(), offer.cert_id, &offer.certs)
     };
     assert!(check(start(), 1, Role::Driver).is_ok());
-    assert!(matches!(check(start(), 3, Role::Driver), Err(CertRefusal::Invalid(_))));
-    assert!(matches!(check(start(), 1, Role::Rider), Err(CertRefusal::Invalid(_))));
-    assert!(matches!(check(start() + secs(12 * 3_600), 1, Role::Driver), Err(CertRefusal::Expired(_))));
+    assert_matches!(check(start(), 3, Role::Driver), Err(CertRefusal::Invalid(_)));
+    assert_matches!(check(start(), 1, Role::Rider), Err(CertRefusal::Invalid(_)));
+    assert_matches!(check(start() + secs(12 * 3_600), 1, Role::Driver), Err(CertRefusal::Expired(_)));
 }
 
 #[test]
@@ -556,7 +558,7 @@ fn evidence_bans_the_identity_behind_the_key() {
     let topic = Topic::evidence(&network());
     let message = evidence(EvidenceKind::E1, &public(&key(1)), offer.certs);
     let judgement = node.hear_on(&topic, peer(1), &message);
-    assert!(matches!(judgement.news[..], [News::Evidence(_)]));
+    assert_matches!(judgement.news[..], [News::Evidence(_)]);
     assert!(node.book.is_empty(), "the offer is gone");
     // The next shift key of the same person is banned as well, for good.
     node.now = start() + secs(86_400);
@@ -583,7 +585,7 @@ fn an_offer_with_an_invite_needs_no_topic() {
     let mut node = plain();
     let bytes = sign(&key(1), genuine());
     let judgement = node.admission.admit_direct(&mut node.book, start(), peer(1), &bytes.clone().into());
-    assert!(matches!(judgement.news[..], [News::Driver(_)]));
+    assert_matches!(judgement.news[..], [News::Driver(_)]);
     assert!(node.book.driver(&public(&key(1))).is_some());
     assert_eq!(
         node.admission.admit_direct(&mut node.book, start(), peer(1), &bytes.clone().into()).stop,
@@ -604,7 +606,7 @@ fn an_offer_with_an_invite_is_admitted_when_the_authors_gossip_rate_is_used_up()
     let fresh = sign(&key(1), driver_offer(4, start(), home()));
     assert_eq!(node.hear(&fresh).stop, Stop::AuthorRate);
     let judgement = node.admission.admit_direct(&mut node.book, start(), peer(1), &fresh.into());
-    assert!(matches!(judgement.news[..], [News::Driver(_)]), "{judgement:?}");
+    assert_matches!(judgement.news[..], [News::Driver(_)], "{judgement:?}");
     assert_eq!(node.book.driver(&public(&key(1))).unwrap().offer.body().seq, 4);
 }
 

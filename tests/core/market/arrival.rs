@@ -1,5 +1,6 @@
 //! When a rider's node believes that its car has come (P8.10), before and after a restart.
 
+use std::assert_matches;
 use std::sync::Arc;
 
 use hailmesh_market::codes::Objection;
@@ -69,7 +70,7 @@ fn a_restart_does_not_make_a_false_arrival_true() {
     pair.board();
     // Nor does a message of the driver once the rider is in the car.
     pair.arrive_again();
-    assert!(matches!(pair.bill(), Some(Objection::Elsewhere { .. })));
+    assert_matches!(pair.bill(), Some(Objection::Elsewhere { .. }));
 }
 
 #[test]

@@ -1,5 +1,7 @@
 //! Which bills a rider's node auto-accepts, and which ones it shows to its user (P9.4).
 
+use std::assert_matches;
+
 use hailmesh_market::codes::Objection;
 use hailmesh_market::{Action, Completion, Disputed, RideId, Update};
 use hailmesh_types::{Amount, Duration, Tariff, Text};
@@ -126,7 +128,7 @@ fn honest_waiting_is_paid_up_to_the_limit() {
         assert_eq!(pair.state(), expected, "{wait_s} s: {:?}", objections(&pair));
         if asked {
             let view = pair.world.view(pair.rider, pair.ride);
-            assert!(matches!(view.doubt, Some(Objection::AboveLimit { .. })), "{:?}", view.doubt);
+            assert_matches!(view.doubt, Some(Objection::AboveLimit { .. }));
             pair.ride(|ride| Action::AcceptFare(ride, view.total.unwrap())).unwrap();
             pair.world.run(1_000);
             assert_eq!(pair.state(), RideState::Completed);
@@ -149,14 +151,10 @@ fn an_arrival_that_comes_late_is_in_the_receipt_and_starts_no_clock() {
     let bill = pair.said::<Complete>();
     pair.heal();
     pair.say(&bill);
-    assert!(matches!(objections(&pair)[..], [Objection::NotArrived { .. }]), "{:?}", objections(&pair));
+    assert_matches!(objections(&pair)[..], [Objection::NotArrived { .. }]);
     pair.say(&arrived);
     let view = pair.world.view(pair.rider, pair.ride);
-    assert!(
-        matches!(view.doubt, Some(Objection::WaitingUnwitnessed { counted_ms: Duration::ZERO, .. })),
-        "{:?}",
-        view.doubt
-    );
+    assert_matches!(view.doubt, Some(Objection::WaitingUnwitnessed { counted_ms: Duration::ZERO, .. }));
     pair.ride(|ride| Action::AcceptFare(ride, view.total.unwrap())).unwrap();
     pair.world.run(1_000);
     let facts = crate::scenarios::receipt(&pair.world, pair.rider, pair.ride).verify(&[]).unwrap();
@@ -217,11 +215,7 @@ fn waiting_of_a_car_that_was_elsewhere_is_questioned() {
     pair.board();
     pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
     pair.world.run(1_000);
-    assert!(
-        matches!(objections(&pair)[..], [Objection::Elsewhere { away_m: 500..2_000, .. }]),
-        "{:?}",
-        objections(&pair)
-    );
+    assert_matches!(objections(&pair)[..], [Objection::Elsewhere { away_m: 500..2_000, .. }]);
     assert_eq!(notices(&pair, "but its car was"), 1);
 }
 
@@ -255,7 +249,7 @@ fn a_bill_that_was_declined_is_not_signed_when_it_comes_again() {
     pair.board();
     pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
     pair.world.run(1_000);
-    assert!(matches!(objections(&pair)[..], [Objection::Early { .. }]), "{:?}", objections(&pair));
+    assert_matches!(objections(&pair)[..], [Objection::Early { .. }]);
     pair.ride(Action::Decline).unwrap();
     // The rider has got out, but for its node the time on board goes on.
     let again = Completion { extra: Some(Amount::ZERO), ..Completion::default() };
@@ -264,7 +258,7 @@ fn a_bill_that_was_declined_is_not_signed_when_it_comes_again() {
         pair.drive(|ride| Action::Complete(ride, again)).unwrap();
     }
     pair.world.run(1_000);
-    assert!(matches!(objections(&pair).last(), Some(Objection::Declined { .. })), "{:?}", objections(&pair));
+    assert_matches!(objections(&pair).last(), Some(Objection::Declined { .. }), "{:?}", objections(&pair));
     let discount = Completion { discount: Amount::from_minor(300).ok(), ..Completion::default() };
     pair.drive(|ride| Action::Complete(ride, discount)).unwrap();
     pair.world.run(1_000);
@@ -406,7 +400,7 @@ fn a_driver_claims_only_what_was_agreed() {
     let figures = Completion { extra: Amount::from_minor(50_000).ok(), ..Completion::default() };
     pair.drive(|ride| Action::Complete(ride, figures).confirmed()).unwrap();
     pair.world.run(1_000);
-    assert!(matches!(objections(&pair)[..], [Objection::Amended { sum: more }] if more == usd(50_000)));
+    assert_matches!(objections(&pair)[..], [Objection::Amended { sum: more }] if more == usd(50_000));
     pair.drive(Action::EndAlone).unwrap();
     pair.world.run(1_000);
     assert_eq!(pair.world.view(pair.rider, pair.ride).claimed.map(Amount::minor), Some(686));
@@ -479,7 +473,7 @@ fn a_bill_that_is_dated_ahead_is_still_early() {
     let honest = pair.said::<Complete>();
     pair.heal();
     pair.say(&pair.sign(&honest, |bill| bill.issued = bill.issued + Duration::from_secs(7_200)));
-    assert!(matches!(objections(&pair)[..], [Objection::Early { .. }]), "{:?}", objections(&pair));
+    assert_matches!(objections(&pair)[..], [Objection::Early { .. }]);
     assert_eq!(pair.replies::<Cosign>(), 0);
 }
 

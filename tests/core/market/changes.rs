@@ -1,5 +1,7 @@
 //! A change on the way: its total, the driver's answer, and the bill (P30).
 
+use std::assert_matches;
+
 use hailmesh_market::codes::Refusal;
 use hailmesh_market::coop::{CoopCommand, PromisedTime};
 use hailmesh_market::route::{ChangeQuote, ChangeState, NewRoute, RouteCommand};
@@ -129,7 +131,7 @@ fn only_the_total_shown_is_signed_though_the_car_moves_on_and_passes_a_stop() {
 #[test]
 fn a_ride_changes_only_on_board_for_a_fixed_fare_and_within_its_bounds() {
     let mut pair = Pair::ordered(order(&[], THERE), AcceptMode::Ask);
-    assert!(matches!(pair.quote(&to(AIRPORT)), Err(Refusal::WrongState { .. })));
+    assert_matches!(pair.quote(&to(AIRPORT)), Err(Refusal::WrongState { .. }));
     pair.board();
     assert_eq!(pair.quote(&to("48.85,2.35")), Err(Refusal::RideTooLong));
     assert_eq!(pair.quote(&NewRoute::new(vec![named(HERE); 4], None)), Err(Refusal::BadStops { count: 4 }));

@@ -1,5 +1,6 @@
 //! What a rider of a co-op checks and chooses: class, fare, vehicle, card, and its own drivers (P27.2 to P27.5).
 
+use std::assert_matches;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -109,7 +110,7 @@ fn a_counter_offer_stays_in_the_band_on_both_sides() {
     };
     let (mut world, driver, rider, ride, pending, part) = asked(4101);
     let refused = world.execute(driver, Action::Counter(pending, part(70)));
-    assert!(matches!(refused, Err(Refusal::FareBelowBand)), "{refused:?}");
+    assert_matches!(refused, Err(Refusal::FareBelowBand));
     world.execute(driver, Action::Counter(pending, part(85))).unwrap();
     world.await_car(rider, ride);
     assert_eq!(world.view(rider, ride).fare.unwrap().0, part(85));

@@ -1,6 +1,7 @@
 //! Admission at the edges of its rules: the last byte that fits, a ban of another key, a
 //! certificate that brings no news.
 
+use std::assert_matches;
 use std::collections::BTreeSet;
 
 use crate::common::*;
@@ -103,7 +104,7 @@ fn a_drivers_certificate_is_news_once_and_a_riders_never() {
     let topic = Topic::riders(&network(), home());
     let judgement = node.hear_on(&topic, peer(1), &sign(&key(3), offer));
     assert_eq!((judgement.stop, shifts(&judgement.news)), (Stop::None, 0));
-    assert!(matches!(judgement.news[..], [News::Rider(_)]), "{:?}", judgement.news);
+    assert_matches!(judgement.news[..], [News::Rider(_)]);
 }
 
 #[test]

@@ -1,5 +1,7 @@
 //! Rides that go wrong: claims, refusals, revocations, lost connections and impossible positions.
 
+use std::assert_matches;
+
 use hailmesh_market::codes::Objection;
 use hailmesh_market::coop::CoopCommand;
 use hailmesh_market::{Action, Completion, Input, Origin, RideDetails, RideId, Update};
@@ -105,7 +107,7 @@ fn a_claim_keeps_the_warning_of_a_short_ride_and_can_be_agreed_to_for_a_day() {
     let mut pair = Pair::of(1101, |_| {}, |request| request.to = Some(place("40.6413,-73.7781")));
     pair.world.run(2_000);
     let claimed = pair.claim(false);
-    assert!(matches!(pair.details()[1].objections[..], [Objection::Early { .. }]));
+    assert_matches!(pair.details()[1].objections[..], [Objection::Early { .. }]);
     // The key of the ride has outlived its time, and waits for the claim.
     pair.world.crash(pair.driver);
     pair.world.run(24 * 3_600_000 - 60_000);
@@ -125,7 +127,7 @@ fn a_toll_hides_no_warning_and_has_its_line() {
     pair.part();
     pair.send_bill(300);
     let objections = pair.details()[1].objections.clone();
-    assert!(matches!(objections[..], [Objection::Amended { .. }, Objection::Early { .. }]), "{objections:?}");
+    assert_matches!(objections[..], [Objection::Amended { .. }, Objection::Early { .. }]);
     let total = pair.both(|view| view.total)[1].unwrap();
     pair.ride(|ride| Action::AcceptFare(ride, total)).unwrap();
     pair.world.run(1_000);
@@ -379,7 +381,7 @@ fn a_driver_without_the_code_can_cancel_after_withdrawing_its_bill_and_a_signatu
             pair.both(|view| (view.state, view.account.and_then(|account| account.owed)));
         if rider_signs {
             assert_eq!(at_driver, at_rider);
-            assert!(matches!(at_rider, (RideState::Completed, Some(_))), "{at_rider:?}");
+            assert_matches!(at_rider, (RideState::Completed, Some(_)));
         } else {
             assert_eq!([at_driver, at_rider], [(RideState::Cancelled, None), (RideState::Requested, None)]);
         }

@@ -1,6 +1,7 @@
 //! Estimates of a ride: between nodes with different maps, from a rider who lies (P9.8), and after rides that took
 //! longer than the map said.
 
+use std::assert_matches;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
@@ -130,7 +131,7 @@ fn a_rider_that_holds_back_its_destination_is_billed_for_the_real_ride() {
         assert_eq!(pair.said::<Complete>().body().total, worth);
         pair.heal();
         pair.world.run(30_000);
-        assert!(matches!(pair.world.view(pair.rider, pair.ride).doubt, Some(Objection::Amended { .. })));
+        assert_matches!(pair.world.view(pair.rider, pair.ride).doubt, Some(Objection::Amended { .. }));
     }
 }
 

@@ -1,5 +1,7 @@
 //! One rule says what an order may cost (P14.7).
 
+use std::assert_matches;
+
 use hailmesh_market::codes::WaitsFor;
 use hailmesh_market::{Action, RideId, RideOrder};
 use hailmesh_types::{Duration, Tariff};
@@ -61,7 +63,7 @@ fn false_cars_that_are_cheap_for_short_trips_do_not_raise_the_limit_for_a_long_o
     }
     let ride = world.ask(rider, long_trip());
     world.run(20_000);
-    assert!(matches!(waits_for(&world, rider, ride), Some(WaitsFor::CarTooDear { .. })));
+    assert_matches!(waits_for(&world, rider, ride), Some(WaitsFor::CarTooDear { .. }));
 }
 
 #[test]
@@ -104,6 +106,6 @@ fn a_silent_car_does_not_hide_the_free_one_that_is_too_dear() {
     for _ in 0..30 {
         world.run(1_000);
         let reason = waits_for(&world, rider, ride);
-        assert!(matches!(reason, Some(WaitsFor::CarTooDear { .. })), "{reason:?}");
+        assert_matches!(reason, Some(WaitsFor::CarTooDear { .. }));
     }
 }

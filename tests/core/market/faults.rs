@@ -1,6 +1,7 @@
 //! Crashes, loss, duplication, partitions, replays: no person is bound twice, and in the end both
 //! sides agree.
 
+use std::assert_matches;
 use std::collections::BTreeMap;
 
 use hailmesh_market::{Action, Input, MessageRef, Origin, Record, RideId, Role, Update};
@@ -297,7 +298,7 @@ fn garbage_on_every_door_is_answered_or_ignored() {
         }
     }
     world.run(2_000);
-    assert!(matches!(world.state(rider, ride), Some(RideState::EnRoute | RideState::Firm)));
+    assert_matches!(world.state(rider, ride), Some(RideState::EnRoute | RideState::Firm));
     check_promises(&world);
 }
 

@@ -1,5 +1,6 @@
 //! Which rider gets which car, without a dispatcher.
 
+use std::assert_matches;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -451,7 +452,7 @@ fn among_waiting_riders_a_node_passes_on_no_car_of_a_topic_that_it_has_left() {
         assert!(cars_known(&world, listener) == 10 && topics(&world, listener) < 19);
         let near = Frame::new(FrameContent::Near(Near { side: Role::Driver, cell, skip: 0 }));
         let answer = world.say_frame(world.peer(far_car), listener, near.encode()).unwrap().content;
-        assert!(matches!(answer, FrameContent::Offers(told) if told.len() == offers), "{riders} riders");
+        assert_matches!(answer, FrameContent::Offers(told) if told.len() == offers, "{riders} riders");
     }
 }
 

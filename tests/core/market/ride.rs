@@ -1,6 +1,7 @@
 //! After FIRM: which statements each side may make, how often, to whom, and which ones count (P8,
 //! P9).
 
+use std::assert_matches;
 use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
@@ -493,7 +494,7 @@ fn disputes_are_limited() {
 fn a_ride_is_rated_once_by_each() {
     let mut pair = Pair::new(94, |_| {});
     let error = pair.ride(|ride| Action::Rate(ride, 5, Text::default())).unwrap_err();
-    assert!(matches!(error, Refusal::WrongState { .. }), "{error}");
+    assert_matches!(error, Refusal::WrongState { .. });
     finish(&mut pair.world, pair.driver, pair.rider, pair.ride);
     for stars in [0, 6] {
         let error = pair.ride(|ride| Action::Rate(ride, stars, Text::default())).unwrap_err();

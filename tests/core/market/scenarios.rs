@@ -1,5 +1,7 @@
 //! What people do with the marketplace, from the first offer to the receipt.
 
+use std::assert_matches;
+
 use hailmesh_market::codes::Refusal;
 use hailmesh_market::{Action, Completion, Config, Role, Update};
 use hailmesh_types::{Amount, Duration, Text};
@@ -125,7 +127,7 @@ fn two_riders_and_one_driver_make_one_ride() {
         world.run(60_000);
         let left = (0..2).find(|i| world.state(riders[*i], rides[*i]) != Some(RideState::EnRoute)).unwrap();
         let view = world.view(riders[left], rides[left]);
-        assert!(matches!(view.state, RideState::Expired | RideState::Declined), "{:?}", view.state);
+        assert_matches!(view.state, RideState::Expired | RideState::Declined);
         let why = view.no_match.unwrap();
         // The car may be gone before the second rider's turn comes.
         let was_refused = why.asked >= 1 && !why.answers.is_empty();
@@ -249,7 +251,7 @@ fn a_driver_who_decides_accepts_or_declines() {
         } else {
             world.run(60_000);
             let state = world.state(rider, ride);
-            assert!(matches!(state, Some(RideState::Declined | RideState::Expired)), "{state:?}");
+            assert_matches!(state, Some(RideState::Declined | RideState::Expired));
             assert!(world.view(rider, ride).no_match.unwrap().answers.contains_key("policy"));
             // The phone rang once, although the two nodes exchanged more statements.
             let rings = |event: &&Update| matches!(event, Update::Asked { .. });
@@ -274,7 +276,7 @@ fn a_limit_below_the_fare_is_refused_or_countered() {
         println!("{:?}", view.fare);
         if agreed {
             // The book leaves out what is too expensive: only an INVITE leads to a counter.
-            assert!(matches!(view.state, RideState::Requested | RideState::Firm | RideState::EnRoute));
+            assert_matches!(view.state, RideState::Requested | RideState::Firm | RideState::EnRoute);
         } else {
             assert_eq!(view.state, RideState::Requested);
         }
@@ -425,10 +427,10 @@ fn no_show_has_its_time_and_its_fee() {
     let mut world = World::of(14);
     let (driver, _, _) = firm_pair(&mut world);
     let at_driver = world.last_ride(driver).unwrap().ride;
-    assert!(matches!(world.execute(driver, Action::NoShow(at_driver)), Err(Refusal::WrongState { .. })));
+    assert_matches!(world.execute(driver, Action::NoShow(at_driver)), Err(Refusal::WrongState { .. }));
     world.execute(driver, Action::Arrive(at_driver)).unwrap();
     world.run(1_000);
-    assert!(matches!(world.execute(driver, Action::NoShow(at_driver)), Err(Refusal::TooEarly { .. })));
+    assert_matches!(world.execute(driver, Action::NoShow(at_driver)), Err(Refusal::TooEarly { .. }));
     world.run(360_000);
     world.execute(driver, Action::NoShow(at_driver)).unwrap();
     world.run(2_000);
@@ -631,7 +633,7 @@ fn pass_over_a_silent_driver(other_at: &str, takes_ms: std::ops::Range<u64>) {
     // sooner, when it hears that it was not chosen.
     world.network.cut.clear();
     world.run(10_000);
-    assert!(matches!(world.last_state(silent), Some(RideState::Expired | RideState::Released)));
+    assert_matches!(world.last_state(silent), Some(RideState::Expired | RideState::Released));
 }
 
 #[test]

@@ -1,5 +1,7 @@
 //! Live positions (P8.10): who sees whom, when, and how often.
 
+use std::assert_matches;
+
 use hailmesh_market::codes::Refusal;
 use hailmesh_market::{Action, Input, Origin};
 use hailmesh_types::{Duration, GeoPoint, PeerKey};
@@ -106,7 +108,7 @@ fn a_driver_that_does_not_move_is_seen_from_firm_on() {
     world.run(30_000);
     assert_eq!(told(&world, driver).len(), 1, "no news, no frame");
     let refused = world.execute(driver, Action::SharePosition(true));
-    assert!(matches!(refused, Err(Refusal::DriverAlwaysShares)), "{refused:?}");
+    assert_matches!(refused, Err(Refusal::DriverAlwaysShares));
     // The node stores no positions: after a restart it has seen none.
     world.crash(rider);
     world.start(rider);

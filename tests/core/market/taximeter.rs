@@ -1,5 +1,7 @@
 //! A fare by the taximeter: the consent, the driver's sum, and who signs it (P9.15).
 
+use std::assert_matches;
+
 use hailmesh_market::codes::{Objection, Refusal, WaitsFor};
 use hailmesh_market::route::{NewRoute, RouteCommand};
 use hailmesh_market::{
@@ -104,7 +106,7 @@ fn a_search_without_consent_passes_a_taximeter_over_and_says_so_if_no_other_car_
     let ride = world.request(rider, NEAR, THERE);
     world.run(4_000);
     let details = world.hosts[rider].market.as_ref().unwrap().ride(ride, world.time(rider)).unwrap().details;
-    assert!(matches!(details.waits_for, Some(WaitsFor::TaximeterCar { .. })), "{:?}", details.waits_for);
+    assert_matches!(details.waits_for, Some(WaitsFor::TaximeterCar { .. }));
     world.run(600_000);
     assert!(world.view(rider, ride).no_match.unwrap().answers.contains_key(NoMatch::TAXIMETER));
 
@@ -280,7 +282,7 @@ fn a_sum_that_a_dark_phone_has_not_signed_is_a_claim_until_its_user_signs_it() {
     pair.world.run(120_000);
     let view = pair.world.view(pair.rider, pair.ride);
     assert_eq!((view.signed, view.claimed), (false, Some(minor(sum))));
-    assert!(matches!(pair.riders_details().objections[..], [Objection::Taximeter { .. }]));
+    assert_matches!(pair.riders_details().objections[..], [Objection::Taximeter { .. }]);
     pair.ride(|ride| Action::AcceptFare(ride, minor(sum))).unwrap();
 }
 

@@ -1,5 +1,7 @@
 //! What both users see of a ride that does not go as planned: silence, fees, disputes, wrong codes.
 
+use std::assert_matches;
+
 use ed25519_dalek::SigningKey;
 use hailmesh_market::codes::Refusal;
 use hailmesh_market::{Action, Completion, Input, Origin, RideView, Role, Update};
@@ -65,7 +67,7 @@ fn a_long_silence_is_told_once_and_makes_cancelling_free() {
     let [_, name] = pair.both(|view| view.name.unwrap());
     let told = pair.notices(pair.rider);
     let begins = format!("{name}: the other side has been out of reach for 60 s");
-    assert!(matches!(&told[..], [text] if text.starts_with(&begins)), "{told:?}");
+    assert_matches!(&told[..], [text] if text.starts_with(&begins));
     assert_eq!(pair.both(|view| view.cancel_fee)[1], Some(Amount::ZERO));
 }
 
@@ -147,7 +149,7 @@ fn a_no_show_counts_from_the_arrival_and_reaches_a_rider_who_was_away() {
     pair.world.run(left_s * 1_000);
     pair.cut();
     pair.drive(Action::NoShow).unwrap();
-    assert!(matches!(pair.drive(Action::NoShow), Err(Refusal::WrongState { .. })));
+    assert_matches!(pair.drive(Action::NoShow), Err(Refusal::WrongState { .. }));
     pair.world.run(1_000);
     pair.heal();
     pair.world.run(60_000);

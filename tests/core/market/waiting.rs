@@ -1,5 +1,7 @@
 //! Waiting and a no-show count only the time that the car spends at the pickup (P9.3, P9.6).
 
+use std::assert_matches;
+
 use hailmesh_market::codes::{Objection, Refusal};
 use hailmesh_market::seeded_bug::ServiceBug;
 use hailmesh_market::{Action, Completion};
@@ -183,7 +185,7 @@ fn a_rider_is_asked_about_waiting_that_its_positions_contradict() {
         }
         assert!(pair.billed_wait_s() >= 390);
         let objections = pair.riders_objections();
-        assert!(matches!(objections[..], [Objection::Waiting { .. }]), "{objections:?}");
+        assert_matches!(objections[..], [Objection::Waiting { .. }]);
         assert_eq!(pair.state(), RideState::InProgress);
     }
 }
@@ -193,10 +195,10 @@ fn a_no_show_needs_the_whole_wait_at_the_pickup() {
     let mut pair = arrived(726);
     pair.stand(0.0, 100);
     pair.stand(1_000.0, 300);
-    assert!(matches!(pair.drive(Action::NoShow), Err(Refusal::NotAtPickup { away_m: 990..1_010 })));
+    assert_matches!(pair.drive(Action::NoShow), Err(Refusal::NotAtPickup { away_m: 990..1_010 }));
     assert_eq!(pair.both(|view| view.cancel_fee)[1], Some(Amount::ZERO));
     pair.stand(0.0, 60);
-    assert!(matches!(pair.drive(Action::NoShow), Err(Refusal::TooEarly { .. })));
+    assert_matches!(pair.drive(Action::NoShow), Err(Refusal::TooEarly { .. }));
     pair.stand(0.0, 40);
     // A driver who has waited may press the button on the way home.
     pair.stand(1_000.0, 120);
@@ -218,7 +220,7 @@ fn a_rider_questions_the_no_show_of_a_car_that_it_has_seen_leave() {
     }
     pair.drive(Action::NoShow).unwrap();
     pair.world.run(2_000);
-    assert!(matches!(pair.riders_objections()[..], [Objection::LeftEarly { .. }]));
+    assert_matches!(pair.riders_objections()[..], [Objection::LeftEarly { .. }]);
     assert!(pair.is_car_elsewhere(), "so an order looks for another car");
 }
 

@@ -1,5 +1,7 @@
 //! What a search says that it waits for.
 
+use std::assert_matches;
+
 use hailmesh_market::codes::WaitsFor;
 use hailmesh_market::{Action, RideId, RideOrder};
 use hailmesh_types::{Duration, Seats};
@@ -27,7 +29,7 @@ fn a_search_tells_unknown_cars_from_unfit_and_busy_ones() {
     let mut world = World::of(1);
     world.rider();
     let party = search(&mut world, |request| request.party = Seats::new(7).unwrap());
-    assert!(matches!(reason(&world, party), Some(WaitsFor::NoCarKnown | WaitsFor::NoConnection)));
+    assert_matches!(reason(&world, party), Some(WaitsFor::NoCarKnown | WaitsFor::NoConnection));
     world.driver(NEAR);
     world.run(6_000);
     assert_eq!(reason(&world, party), Some(WaitsFor::NoFittingCar));

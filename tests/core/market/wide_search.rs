@@ -1,5 +1,6 @@
 //! Cars beyond a rider's topics (P15.16).
 
+use std::assert_matches;
 use std::sync::Arc;
 
 use hailmesh_market::matching::{DRIVE_MAX, Spot, StraightLine, TravelTime};
@@ -103,7 +104,7 @@ pub(crate) fn the_nearest_far_car_is_quoted_with_its_drive_and_comes() {
     let [_, car, _] = [25_000.0, 15_000.0, 40_000.0].map(|metres| region.car(metres));
     region.world.run(900_000);
     let drives_s = region.quoted_drives_s();
-    assert!(matches!(drives_s[..], [860..900, 1_440..1_490]), "{drives_s:?}");
+    assert_matches!(drives_s[..], [860..900, 1_440..1_490]);
     region.order();
     region.assert_comes(car, 2_000);
 }

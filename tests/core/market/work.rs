@@ -1,5 +1,7 @@
 //! Networks that ask strangers for a proof of work (P16.6).
 
+use std::assert_matches;
+
 use ed25519_dalek::SigningKey;
 use hailmesh_market::{Action, Config, Role, Verdict};
 use hailmesh_types::{PublicKey, StatementId};
@@ -128,7 +130,7 @@ fn a_certificate_without_an_issuer_replaces_no_work() {
     assert_eq!(answer(None), Some(FrameContent::Refused(RejectReason::Credential)));
     let signer = PublicKey::from(stranger.verifying_key());
     let pow = pow_search(like.network(), &signer, 0, issued, 6, 0, u64::MAX);
-    assert!(matches!(answer(pow), Some(FrameContent::Statement(_))), "with the work, it gets an ACCEPT");
+    assert_matches!(answer(pow), Some(FrameContent::Statement(_)), "with the work, it gets an ACCEPT");
 }
 
 #[test]

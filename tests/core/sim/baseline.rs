@@ -1,5 +1,6 @@
 //! Dispatchers: their rules on cities that fit on a page.
 
+use std::assert_matches;
 use std::sync::Arc;
 
 use hailmesh_sim::baseline;
@@ -246,5 +247,5 @@ fn invalid_runs_are_refused_with_the_reason() {
     let peers = baseline::run(&city, 1, 0, "p2p".parse().unwrap()).unwrap_err();
     assert!(matches!(peers, RunError::Settings(_)) && peers.to_string().contains("first-come"), "{peers}");
     let large = baseline::run(&city, 2, 0, "first-come".parse().unwrap()).unwrap_err();
-    assert!(matches!(large, RunError::Scenario(ScenarioError::Fleet { fleet: 2, vehicles: 1, .. })));
+    assert_matches!(large, RunError::Scenario(ScenarioError::Fleet { fleet: 2, vehicles: 1, .. }));
 }

@@ -1,5 +1,6 @@
 //! P10: which receipts verify, which clause refuses the others, and which facts they prove.
 
+use std::assert_matches;
 use std::sync::Arc;
 
 use hailmesh_types::Role;
@@ -179,7 +180,7 @@ fn ratings_count_once_and_cancel_each_other() {
     statements.push(Arc::clone(good.bytes()));
     assert!(facts(&with(statements)).rated.is_empty());
     let disputes = facts(&add(&ride, &dispute(RIDER, DRIVER, &ride))).disputes;
-    assert!(matches!(&disputes[..], [(Role::Rider, _)]), "{disputes:?}");
+    assert_matches!(&disputes[..], [(Role::Rider, _)]);
 }
 
 #[test]

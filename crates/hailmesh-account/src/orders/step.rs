@@ -282,6 +282,7 @@ impl Order {
 
 #[cfg(test)]
 mod tests {
+
     use hailmesh_node::market::{RideDetails, RideView};
 
     use super::*;

@@ -203,6 +203,8 @@ impl Peers {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use hailmesh_types::Role;
 
     use super::*;
@@ -235,7 +237,7 @@ mod tests {
         let request = About::Request(hailmesh_types::StatementId::from_bytes([2; 32]));
         peers.begin_exchange(PEER, Vec::new(), Vec::new(), request, &mut context);
         assert!(context.timers().next().is_some_and(|(due, _)| due >= context.now() + SILENCE_THRESHOLD));
-        assert!(matches!(peers.answered(plain, &context), Some((PEER, About::Once))));
+        assert_matches!(peers.answered(plain, &context), Some((PEER, About::Once)));
         assert!(peers.answered(plain, &context).is_none());
     }
 }

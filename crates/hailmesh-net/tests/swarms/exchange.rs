@@ -1,5 +1,6 @@
 //! Exchanges between real nodes, and with a peer that breaks the protocol.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use hailmesh_net::{Command, Config, Event, SendFailure, peer_id};
@@ -121,7 +122,7 @@ async fn each_failure_reports_its_reason() {
     slow.wait("the request", |event| matches!(event, Event::Request { .. }).then_some(())).await;
     slow.handle.shutdown().await;
     let reason = result(&mut here, 5).await.unwrap_err();
-    assert!(matches!(reason, SendFailure::Closed | SendFailure::NoAnswer), "{reason:?}");
+    assert_matches!(reason, SendFailure::Closed | SendFailure::NoAnswer);
 }
 
 /// Invalid frames, each with another error.

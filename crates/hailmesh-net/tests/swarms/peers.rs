@@ -1,5 +1,6 @@
 //! The search for peers, and the reports of failures.
 
+use std::assert_matches;
 use std::net::UdpSocket;
 use std::time::Duration;
 
@@ -233,10 +234,7 @@ async fn a_port_in_use_is_named() {
 async fn an_address_of_another_machine_is_named() {
     let addr = "/ip4/203.0.113.7/tcp/0";
     let error = Service::start(config(addr), &seed("node"), None).await.unwrap_err();
-    assert!(
-        matches!(&error, Error::Listen { addr: a, reason: ListenReason::NotAvailable } if a.to_string() == addr),
-        "{error:?}"
-    );
+    assert_matches!(&error, Error::Listen { addr: a, reason: ListenReason::NotAvailable } if a.to_string() == addr);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -1,5 +1,6 @@
 //! Tests of whole nodes whose store or clock fails.
 
+use std::assert_matches;
 use std::sync::atomic::Ordering;
 
 use hailmesh_market::codes::Refusal;
@@ -143,7 +144,7 @@ async fn nothing_is_promised_while_the_store_fails() {
         driver.node.execute(Action::GoOffline).await,
         Err(crate::NodeError::Refused(Refusal::StoreUnavailable))
     );
-    assert!(matches!(driver.node.rides().await, Err(NodeError::Store(_))));
+    assert_matches!(driver.node.rides().await, Err(NodeError::Store(_)));
     assert!(driver.node.metrics_text().contains("hailmesh_store_commit_failures_total 1"));
     // P11.1: the driver withdraws its offer, so no rider asks in vain.
     rider.sees_drivers(0).await;
@@ -170,7 +171,7 @@ async fn a_command_that_cannot_be_kept_is_not_answered_as_done() {
     let firm = rider.until(ride, RideState::EnRoute).await;
     rider.journal.faults.store.store(true, Ordering::SeqCst);
     let answer = rider.node.execute(Action::Cancel(ride)).await;
-    assert!(matches!(answer, Err(crate::NodeError::Store(_))), "{answer:?}");
+    assert_matches!(answer, Err(crate::NodeError::Store(_)));
     rider.journal.faults.store.store(false, Ordering::SeqCst);
     rider.healthy().await;
     // The command has no effect.
@@ -310,7 +311,7 @@ async fn rides_that_only_the_store_holds_are_found_and_listed() {
     let expected: Vec<RideId> = std::iter::once(ride).chain(old.iter().copied()).collect();
     assert_eq!(listed, expected);
     for limit in [0, crate::RIDES_MAX + 1] {
-        assert!(matches!(rider.node.rides_page(None, limit).await, Err(NodeError::BadInput(_))));
+        assert_matches!(rider.node.rides_page(None, limit).await, Err(NodeError::BadInput(_)));
     }
 
     let found = rider.node.ride(old[5]).await.unwrap().expect("the store has it");

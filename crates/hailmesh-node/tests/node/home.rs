@@ -1,5 +1,6 @@
 //! Tests of the home: permissions, the lock and the key file.
 
+use std::assert_matches;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
@@ -45,7 +46,7 @@ fn loose_permissions_are_refused_with_the_remedy() {
         let text = Home::open(home.dir()).unwrap_err().to_string();
         assert!(text.contains(&format!("chmod 600 {}", home.key().display())), "{text}");
         let refused = IdentityKey::load(&home, None).unwrap_err();
-        assert!(matches!(refused, KeyFileError::Home(HomeError::Loose { .. })), "{refused}");
+        assert_matches!(refused, KeyFileError::Home(HomeError::Loose { .. }));
     }
     chmod(&home.key(), 0o600);
     chmod(home.dir(), 0o755);
@@ -64,7 +65,7 @@ fn an_empty_folder_becomes_a_home_and_a_strange_one_does_not() {
     let other = tempfile::tempdir().unwrap();
     chmod(other.path(), 0o755);
     fs::write(other.path().join("holiday.jpg"), "").unwrap();
-    assert!(matches!(Home::open(other.path()), Err(HomeError::Loose { .. })));
+    assert_matches!(Home::open(other.path()), Err(HomeError::Loose { .. }));
     assert_eq!(mode(other.path()), 0o755, "nothing was changed");
 }
 
@@ -74,7 +75,7 @@ fn one_process_has_a_home() {
     assert_eq!(home.running().unwrap(), None);
     let lock = home.lock().unwrap();
     let refused = home.lock().unwrap_err();
-    assert!(matches!(refused, HomeError::AlreadyRunning { pid: Some(pid), .. } if pid == std::process::id()));
+    assert_matches!(refused, HomeError::AlreadyRunning { pid: Some(pid), .. } if pid == std::process::id());
     assert!(refused.to_string().contains(&std::process::id().to_string()), "{refused}");
     assert_eq!(home.running().unwrap(), Some(std::process::id()));
     drop(lock);
@@ -121,7 +122,7 @@ fn damaged_files_are_refused_and_left_alone() {
     ] {
         fs::write(home.key(), bad).unwrap();
         let refused = IdentityKey::load_or_create(&home, None).unwrap_err();
-        assert!(matches!(refused, KeyFileError::Corrupt { .. }), "{bad:?}: {refused}");
+        assert_matches!(refused, KeyFileError::Corrupt { .. }, "{bad:?}: {refused}");
         assert_eq!(fs::read_to_string(home.key()).unwrap(), bad, "left as it was");
     }
 }

@@ -1,5 +1,6 @@
 //! Tests of whole nodes in one process, with real swarms on loopback.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use hailmesh_node::config::Settings;
@@ -145,7 +146,7 @@ async fn a_ride_from_request_to_receipt() {
         }
     };
     let (refusal, refused_ride) = timeout(DEADLINE, refused).await.unwrap();
-    assert!(matches!(refusal, BoardingRefusal::WrongCode { .. }), "{refusal:?}");
+    assert_matches!(refusal, BoardingRefusal::WrongCode { .. });
     assert_eq!(refused_ride, theirs);
     driver.execute(Action::Board(theirs, code)).await.unwrap();
     until(&rider, ride, &[RideState::InProgress]).await;
@@ -271,7 +272,7 @@ async fn what_cannot_work_is_refused_at_the_start() {
     let mut bad = driver_settings("test-bad");
     bad.driver.seats = 0;
     let refused = start(bad).await;
-    assert!(matches!(refused, StartError::Value(_)), "{refused}");
+    assert_matches!(refused, StartError::Value(_));
     assert_eq!(refused.exit_code(), 7);
     assert!(refused.to_string().contains("driver.seats = 0"), "{refused}");
 
@@ -354,7 +355,7 @@ async fn events_are_numbered_from_one() {
     let mut events = driver.updates(Some(0));
     let first = timeout(DEADLINE, events.next()).await.unwrap().unwrap();
     assert_eq!(first.id, 1);
-    assert!(matches!(first.event, NodeEvent::Market(_)), "{first:?}");
+    assert_matches!(first.event, NodeEvent::Market(_), "{first:?}");
     stop(driver.clone(), task).await;
     assert_eq!(driver.execute(Action::GoOffline).await, Err(NodeError::Stopped));
     // The past events can still be read, then the stream ends.

@@ -1,5 +1,6 @@
 //! Which complaints are stored, and how many.
 
+use std::assert_matches;
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
@@ -141,10 +142,7 @@ async fn a_complaint_needs_the_receipt_of_a_member_and_is_stored_once() {
     let mut altered = good.clone();
     altered.0[200] ^= 1;
     for bad in [altered, receipt("other", 1), receipt("test", 2)] {
-        assert!(matches!(
-            complain(&office, now, &complaint(&bad, "late")).await,
-            Err(OfficeError::Invalid(_))
-        ));
+        assert_matches!(complain(&office, now, &complaint(&bad, "late")).await, Err(OfficeError::Invalid(_)));
     }
     for _ in 0..2 {
         complain(&office, now, &complaint(&good, "late")).await.unwrap();
@@ -205,7 +203,7 @@ async fn a_flood_of_invented_rides_is_bounded_and_the_staff_see_it() {
         complain(&office, now, &complaint(&receipt_of_ride("test", 1, ride), "made up")).await.unwrap();
     }
     let real = complaint(&receipt_of_ride("test", 1, 200), "real");
-    assert!(matches!(complain(&office, now, &real).await, Err(OfficeError::Full(_))));
+    assert_matches!(complain(&office, now, &real).await, Err(OfficeError::Full(_)));
     complain(&office, now, &complaint(&receipt("test", 2), "late")).await.unwrap();
     let member = office.find("AA-1").await.unwrap();
     assert_eq!((member.open_complaints, member.refused_complaints), (OPEN_COMPLAINTS_MAX, 1));

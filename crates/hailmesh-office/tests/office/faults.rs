@@ -1,5 +1,6 @@
 //! A revocation that is acknowledged takes effect: under failing writes, wrong clocks, restarts and restores.
 
+use std::assert_matches;
 use std::path::Path;
 
 use hailmesh_office::{Office, OfficeError, STORE_FILE, Signing};
@@ -136,8 +137,8 @@ async fn a_restored_office_says_so_and_its_revocations_outrank_the_forgotten_one
 
     let restored = Office::open(&copy).await.unwrap();
     assert!(restored.sessions(now).await.unwrap().is_empty());
-    assert!(matches!(office.revoke_unknown(now, later + 1).await, Err(OfficeError::Invalid(_))));
-    assert!(matches!(restored.revoke_unknown(now, first).await, Err(OfficeError::Conflict(_))));
+    assert_matches!(office.revoke_unknown(now, later + 1).await, Err(OfficeError::Invalid(_)));
+    assert_matches!(restored.revoke_unknown(now, first).await, Err(OfficeError::Conflict(_)));
     restored.revoke_unknown(now, later).await.unwrap();
     let warnings = restored.revoke_member(now, first, "").await.unwrap().warnings;
     assert!(warnings[0].kind == "restored" && warnings[0].text.contains("root key"));

@@ -1,5 +1,6 @@
 //! `coop.toml`, the store and its backup.
 
+use std::assert_matches;
 use std::fs;
 use std::path::Path;
 
@@ -30,16 +31,16 @@ async fn the_draft_is_read_as_people_edit_it() {
         ("# office_hours = \"", &format!("office_hours = \"{}", "x".repeat(128)), "office_hours"),
     ] {
         let error = sign(old, new).await.unwrap_err();
-        assert!(matches!(&error, OfficeError::Draft { why, .. } if why.contains(named)), "{error}");
+        assert_matches!(&error, OfficeError::Draft { why, .. } if why.contains(named));
     }
     let profile = sign("\"3.00\"", "4.0").await.unwrap();
     assert_eq!((profile.number, profile.fares[0].base), (2, 400));
 
     let (home, network) = (Home::open(dir.path()).unwrap(), "other".parse().unwrap());
-    assert!(matches!(
+    assert_matches!(
         Office::found(&home, &key(1), network, &draft(), None).await,
         Err(OfficeError::Conflict(_))
-    ));
+    );
     assert_eq!(Office::open(dir.path()).await.unwrap().profile(), profile);
 }
 
@@ -65,7 +66,7 @@ async fn a_backup_is_a_home_whose_revocations_outrank_those_that_it_missed() {
     let second = Office::open(dir.path()).await.unwrap();
     let (files, _) = tokio::join!(second.backup(&copy, None, None), enrol(&office, now, 2, "BB-1"));
     assert!(files.unwrap().iter().all(|file| file.exists() && check_private(file).is_ok()));
-    assert!(matches!(office.backup(&copy, None, None).await, Err(OfficeError::Conflict(_))));
+    assert_matches!(office.backup(&copy, None, None).await, Err(OfficeError::Conflict(_)));
     second.revoke_member(now, serial, "").await.unwrap();
     let missed = revocation(&office, now).await;
     assert_eq!(missed.serials, [u64::from(serial)]);
@@ -95,8 +96,8 @@ async fn a_copy_opens_only_as_a_move_or_as_a_restore() {
     let [moved, restored, bare] = ["moved", "restored", "bare"].map(|name| dir.path().join(name));
     for (copy, names) in [(&moved, &all[..]), (&restored, &all), (&bare, &all[..2])] {
         copy_files(dir.path(), copy, names);
-        assert!(matches!(Office::open(copy).await, Err(OfficeError::Copied(_))));
-        assert!(matches!(Inspection::of(copy).await, Err(OfficeError::Copied(_))));
+        assert_matches!(Office::open(copy).await, Err(OfficeError::Copied(_)));
+        assert_matches!(Inspection::of(copy).await, Err(OfficeError::Copied(_)));
         assert!(
             names.iter().all(|name| fs::read(copy.join(name)).ok() == fs::read(dir.path().join(name)).ok())
         );
@@ -113,7 +114,7 @@ async fn a_copy_opens_only_as_a_move_or_as_a_restore() {
     copy_files(dir.path(), &bare, &all);
     enrol(&office, now, 2, "BB-1").await;
     copy_files(&bare, dir.path(), &all);
-    assert!(matches!(Office::open(dir.path()).await, Err(OfficeError::Copied(_))));
+    assert_matches!(Office::open(dir.path()).await, Err(OfficeError::Copied(_)));
 }
 
 #[tokio::test]
@@ -126,9 +127,9 @@ async fn an_older_store_is_refused_unless_it_is_a_backup() {
     office.revoke_member(now, serial, "").await.unwrap();
 
     copy_files(&plain, dir.path(), &[STORE_FILE]);
-    assert!(matches!(office.sign_in_link(now, "Ana").await, Err(OfficeError::Older(_))));
-    assert!(matches!(Office::adopt(dir.path()).await, Err(OfficeError::Older(_))));
-    assert!(matches!(Office::open(dir.path()).await, Err(OfficeError::Older(_))));
+    assert_matches!(office.sign_in_link(now, "Ana").await, Err(OfficeError::Older(_)));
+    assert_matches!(Office::adopt(dir.path()).await, Err(OfficeError::Older(_)));
+    assert_matches!(Office::open(dir.path()).await, Err(OfficeError::Older(_)));
     copy_files(&backup, dir.path(), &[STORE_FILE]);
     assert!(Office::open(dir.path()).await.unwrap().is_restored().await.unwrap());
 }
@@ -140,7 +141,7 @@ async fn the_store_of_a_newer_release_is_refused() {
     let newer = "INSERT INTO _sqlx_migrations (version, description, success, checksum, execution_time) \
                  VALUES (9999, 'later', 1, x'00', 0)";
     sqlx::query(newer).execute(&mut raw).await.unwrap();
-    assert!(matches!(Office::open(dir.path()).await, Err(OfficeError::Newer(_))));
+    assert_matches!(Office::open(dir.path()).await, Err(OfficeError::Newer(_)));
 }
 
 #[tokio::test]

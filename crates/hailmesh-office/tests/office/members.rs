@@ -1,5 +1,7 @@
 //! Passes, the end of papers, revocation, and a new issuer.
 
+use std::assert_matches;
+
 use hailmesh_coop::MemberState;
 use hailmesh_office::{DRAFT_FILE, OfficeError, Papers, Signing};
 
@@ -94,7 +96,7 @@ async fn a_new_issuer_signs_new_passes_and_names_the_revoked() {
     let ((old, _), list) = (credential(&office, now, 1).await, revocation(&office, now).await);
 
     let signing = Signing { new_issuer: true, ..Signing::default() };
-    assert!(matches!(office.sign(&key(1), &draft(), signing).await, Err(OfficeError::Invalid(_))));
+    assert_matches!(office.sign(&key(1), &draft(), signing).await, Err(OfficeError::Invalid(_)));
     let profile = office.sign(&key(ROOT), &draft(), signing).await.unwrap();
     let (new, _) = credential(&office, now, 1).await;
     assert!(profile.number == 2 && profile.issuers == [new] && new != old);

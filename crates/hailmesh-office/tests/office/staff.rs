@@ -1,5 +1,7 @@
 //! Warnings, the audit log, and erasure.
 
+use std::assert_matches;
+
 use hailmesh_coop::{Application, MemberState, Question, Sealed};
 use hailmesh_office::{Office, OfficeError, Papers, STORE_FILE, Warning};
 
@@ -95,7 +97,7 @@ async fn invisible_names_endless_papers_and_an_empty_search_are_refused() {
     for blank in ["\u{3164}", "\u{2800} \u{2800}", "\u{115f}\u{1160}", "\u{ffa0}", "\u{fe0f}", "\u{1d159}"] {
         let (name, licence) = (blank.to_owned(), blank.to_owned());
         for wrong in [Application { name, ..form("A") }, Application { licence, ..form("A") }, form(blank)] {
-            assert!(matches!(apply(&office, 1, wrong).await, Err(OfficeError::Invalid(_))), "{blank:?}");
+            assert_matches!(apply(&office, 1, wrong).await, Err(OfficeError::Invalid(_)), "{blank:?}");
         }
     }
     let code =

@@ -4,6 +4,7 @@ mod drawing;
 mod pieces;
 mod search;
 
+use std::assert_matches;
 use std::path::{Path, PathBuf};
 
 use hailmesh_osm::{Tags, sample};
@@ -79,12 +80,12 @@ async fn a_bad_extract_leaves_the_earlier_map() {
     let whole = town();
     import(&written(dir.path(), &whole), &map).await.unwrap();
     let cut = import(&written(dir.path(), &whole[..whole.len() / 2]), &map).await;
-    assert!(matches!(cut, Err(RegionError::Extract(_))), "{cut:?}");
+    assert_matches!(cut, Err(RegionError::Extract(_)));
     let empty = import(&written(dir.path(), &sample::extract(&[(1, 0, 0)], &[])), &map).await;
-    assert!(matches!(empty, Err(RegionError::Empty)), "{empty:?}");
+    assert_matches!(empty, Err(RegionError::Empty));
     assert!(Region::open(&map).await.is_ok());
     let other = Region::open(&dir.path().join("town.osm.pbf")).await;
-    assert!(matches!(other, Err(RegionError::NoMap(_))), "{other:?}");
+    assert_matches!(other, Err(RegionError::NoMap(_)));
 }
 
 #[tokio::test]

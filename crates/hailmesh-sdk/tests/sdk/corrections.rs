@@ -1,5 +1,7 @@
 //! Two programs correct how their ride has ended.
 
+use std::assert_matches;
+
 use hailmesh_sdk::Error;
 use hailmesh_sdk::node::{
     Action, Correction, FareBasis, NoteCommand, PaymentMethod, PossibleAction, TaximeterReading,
@@ -132,7 +134,7 @@ fn paying_signs_a_lowered_claim_but_no_raised_one_even_below_the_estimate() {
 
         job.correct(Correction::new(sum(billed + 100))).await?;
         ride.correction_asked().await?;
-        assert!(matches!(ride.pay().await, Err(Error::Bill(bill)) if bill.amount == sum(billed + 100)));
+        assert_matches!(ride.pay().await, Err(Error::Bill(bill)) if bill.amount == sum(billed + 100));
         ride.decline_correction().await?;
         job.correction_answered().await?;
 
@@ -162,7 +164,7 @@ fn a_proposal_does_not_turn_a_fee_for_cancelling_into_a_signed_fare() {
         ride.correction_asked().await?;
         let view = ride.view().await?;
         assert_eq!((view.state, view.signed, view.conceded), (RideState::Completed, false, Some(fee.amount)));
-        assert!(matches!(ride.pay().await, Err(Error::Bill(bill)) if bill.amount == more));
+        assert_matches!(ride.pay().await, Err(Error::Bill(bill)) if bill.amount == more);
         Ok(())
     });
 }

@@ -1,5 +1,7 @@
 //! A car that is going somewhere.
 
+use std::assert_matches;
+
 use hailmesh_sdk::prelude::*;
 use hailmesh_sdk::{Error, OrderReason};
 
@@ -21,7 +23,7 @@ async fn a_restarted_car_takes_only_rides_toward_its_goal() -> Outcome {
     let rider = Rider::at(place(0.0)).start(&network).await?;
     let toward = |north| Trip::new(place(0.0), place(north));
     let refused = get_car(&rider, "away", toward(-0.05).deadline(Duration::from_secs(3))).await;
-    assert!(matches!(refused, Err(Error::OrderEnded(Some(OrderReason::NoCar)))), "{refused:?}");
+    assert_matches!(refused, Err(Error::OrderEnded(Some(OrderReason::NoCar))));
     let ride = get_car(&rider, "along", toward(0.1)).await?;
     let job = car.next_job().await?;
     board(&job, &ride).await?;

@@ -1,5 +1,6 @@
 //! A car that takes its next ride with a passenger on board.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use hailmesh_node::wire::DecodeError;
@@ -80,7 +81,7 @@ async fn a_passenger_who_refuses_or_says_nothing_keeps_the_car_off_the_market() 
         let first = get_car(&passenger.start(&network).await?, "a", first_trip()).await?;
         board(&car.next_job().await?, &first).await?;
         let next = get_car(&waiting, "b", next_trip().deadline(Duration::from_secs(3))).await;
-        assert!(matches!(next, Err(Error::OrderEnded(Some(OrderReason::NoCar)))), "{next:?}");
+        assert_matches!(next, Err(Error::OrderEnded(Some(OrderReason::NoCar))));
     }
     Ok(())
 }

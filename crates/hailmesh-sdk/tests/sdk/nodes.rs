@@ -1,5 +1,6 @@
 //! Errors, rules and homes of real nodes on loopback.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use hailmesh_sdk::node::{Action, Completion, NodeEvent};
@@ -17,7 +18,7 @@ async fn a_ride_outlasts_a_restart_of_both_sides_a_wrong_code_and_a_toll() -> Ou
     let (driver, rider) = (start_driver().await?, start_rider().await?);
     let agreement = get_car(&rider, "a", trip()).await?.view().await?.agreement;
     driver.next_ride().await?;
-    assert!(matches!(start_driver().await, Err(Error::Start(_))), "the home is in use");
+    assert_matches!(start_driver().await, Err(Error::Start(_)), "the home is in use");
     tokio::join!(driver.stop(), rider.stop());
     assert!(dir.path().join("rides.db").exists());
 
@@ -27,8 +28,8 @@ async fn a_ride_outlasts_a_restart_of_both_sides_a_wrong_code_and_a_toll() -> Ou
     job.arrive().await?;
     let code = ride.code().await?;
     let wrong = job.board(if code == "000000" { "111111" } else { "000000" }).await;
-    assert!(matches!(wrong, Err(Error::Boarding(_))), "{wrong:?}");
-    assert!(matches!(job.board("12").await, Err(Error::Refused(_))));
+    assert_matches!(wrong, Err(Error::Boarding(_)));
+    assert_matches!(job.board("12").await, Err(Error::Refused(_)));
     job.board(code).await?;
     let toll = Completion { extra: Some(Amount::from_minor(300)?), ..Completion::default() };
     driver.node().execute(Action::Complete(job.view().await?.ride, toll)).await?;
@@ -46,16 +47,16 @@ async fn waiting_ends_with_a_timeout_or_a_cancellation() -> Outcome {
     let ride = get_car(&Rider::at(place(0.0)).timeout(short).start(&network).await?, "a", trip()).await?;
     let job = tokio::spawn(async move { driver.next_ride().await.map(|job| (job, driver.events())) });
     let (job, events) = job.await??;
-    assert!(matches!(ride.code().await, Err(Error::Timeout(_))));
+    assert_matches!(ride.code().await, Err(Error::Timeout(_)));
     ride.cancel().await?;
-    assert!(matches!(ride.receipt().await, Err(Error::Ended(RideState::Cancelled))));
+    assert_matches!(ride.receipt().await, Err(Error::Ended(RideState::Cancelled)));
     let told = events.any(
         async |event| matches!(event.event, NodeEvent::Market(Update::Ride { state, .. }) if state.is_over()),
     );
     assert!(tokio::time::timeout(Duration::from_secs(30), told).await?);
-    assert!(matches!(job.arrive().await, Err(Error::Refused(_))));
+    assert_matches!(job.arrive().await, Err(Error::Refused(_)));
     let idle = Driver::at(place(0.0)).timeout(short).start(&network).await?;
-    assert!(matches!(idle.next_ride().await, Err(Error::Timeout(_))));
+    assert_matches!(idle.next_ride().await, Err(Error::Timeout(_)));
     let events = idle.events();
     drop(idle);
     tokio::time::timeout(Duration::from_secs(30), events.count()).await.expect("a dropped node ends");
@@ -83,7 +84,7 @@ async fn rules_say_where_to_wait_and_which_car_to_ask() -> Outcome {
     let small = Driver::at(place(0.0)).rule(Choosy).start(&network).await?;
     assert!(small.waits_at().await?.ok_or("no advice")?.distance_m(place(0.02)) < 250.0);
     let refused = get_car(&rider, "refused", trip().deadline(Duration::from_secs(2))).await;
-    assert!(matches!(refused, Err(Error::OrderEnded(Some(OrderReason::NoCar)))), "{refused:?}");
+    assert_matches!(refused, Err(Error::OrderEnded(Some(OrderReason::NoCar))));
     let van = Driver::at(place(0.003)).set("driver.seats", 7).start(&network).await?;
     let ride = get_car(&rider, "a", trip()).await?;
     assert_eq!(van.next_ride().await?.view().await?.agreement, ride.view().await?.agreement);

@@ -1,5 +1,6 @@
 //! The city that an application's nodes join: its clock, its faults, its report, and what a failure prints.
 
+use std::assert_matches;
 use std::sync::Arc;
 
 use hailmesh_node::wire;
@@ -40,7 +41,7 @@ fn nodes_run_on_tokios_clock_with_no_file_and_no_address() {
         let network = city.network();
         let car = options().set("network.mdns", true).start(&network).await?;
         car.connected().await?;
-        assert!(matches!(options().start(&network).await, Err(Error::Start(_))), "the home is in use");
+        assert_matches!(options().start(&network).await, Err(Error::Start(_)), "the home is in use");
         let began = Instant::now();
         sleep(Duration::from_secs(1_800)).await;
         let status = car.node().status().await?;
@@ -74,7 +75,7 @@ fn a_car_that_is_healed_gets_riders_again() {
         city.cut(&car);
         let rider = Rider::at(place(0.0)).start(&city.network()).await?;
         let short = trip().deadline(Duration::from_secs(30));
-        assert!(matches!(get_car(&rider, "a", short).await, Err(Error::OrderEnded(_))));
+        assert_matches!(get_car(&rider, "a", short).await, Err(Error::OrderEnded(_)));
         city.heal(&car);
         get_car(&rider, "b", short).await?;
         Ok(())
@@ -227,7 +228,7 @@ fn a_driver_stops_calling_a_passenger_who_has_left_during_an_outage() {
         sleep(Duration::from_secs(900)).await;
         let job = start().await?.next_job().await?;
         job.arrive().await?;
-        assert!(matches!(city.passenger(&job).await, Err(Error::Ended(RideState::Cancelled))));
+        assert_matches!(city.passenger(&job).await, Err(Error::Ended(RideState::Cancelled)));
         Ok(())
     });
     report.assert_sound();

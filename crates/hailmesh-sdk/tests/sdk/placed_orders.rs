@@ -1,5 +1,7 @@
 //! Orders that the node looks after until their passengers board.
 
+use std::assert_matches;
+
 use futures::future::try_join_all;
 use hailmesh_sdk::node::Refusal;
 use hailmesh_sdk::{Error, OrderReason, prelude::*};
@@ -185,11 +187,11 @@ fn a_cancellation_is_final_and_costs_only_what_the_caller_allows() {
             assert_eq!(order(&desk, key).await?.status().await?.state, OrderState::Cancelled, "{key}");
         }
         assert!(desk.open_rides().await?.is_empty());
-        assert!(matches!(
+        assert_matches!(
             desk.place_order("searching", &Passenger::default(), trip()).await,
             Err(Error::Invalid(_))
-        ));
-        assert!(matches!(order(&desk, "../x").await, Err(Error::Invalid(_))));
+        );
+        assert_matches!(order(&desk, "../x").await, Err(Error::Invalid(_)));
         Ok(())
     });
 }

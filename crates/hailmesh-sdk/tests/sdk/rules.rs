@@ -1,5 +1,6 @@
 //! Rules with made-up inputs, and rules that panic or are slow.
 
+use std::assert_matches;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use hailmesh_sdk::node::{NodeEvent, UpdateStream};
@@ -82,7 +83,7 @@ async fn a_rule_that_panics_refuses_and_a_slow_one_is_reported() -> Outcome {
     problem_about(&mut of_car, "Fragile has panicked in `takes`").await?;
     problem_about(&mut of_rider, "Fragile has panicked in `cost`").await?;
     party.cancel(Amount::ZERO).await?;
-    assert!(matches!(party.agreed().await, Err(Error::OrderEnded(None))));
+    assert_matches!(party.agreed().await, Err(Error::OrderEnded(None)));
 
     let pair = crate::get_car(&rider, "pair", trip().seats(2)).await?;
     problem_about(&mut of_car, "Fragile has taken over").await?;

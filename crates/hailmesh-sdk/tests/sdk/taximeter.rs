@@ -1,5 +1,6 @@
 //! Cars that charge by their taximeter.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use hailmesh_sdk::node::{Completion, TaximeterReading};
@@ -20,7 +21,7 @@ async fn an_order_without_consent_gets_no_taximeter() -> Outcome {
     let quotes = rider.quote(trip(0.0, 0.01).allow_taximeter(true)).await?;
     assert!(rider.is_estimate(&quotes[0]).await?);
     let ride = get_car(&rider, "a", trip(0.0, 0.01).deadline(Duration::from_secs(3))).await;
-    assert!(matches!(ride, Err(Error::OrderEnded(Some(OrderReason::NoCar)))), "{ride:?}");
+    assert_matches!(ride, Err(Error::OrderEnded(Some(OrderReason::NoCar))));
     Ok(())
 }
 
@@ -38,7 +39,7 @@ async fn a_ride_and_the_next_one_each_have_their_own_sum_which_the_program_must_
     let sums = [Amount::from_minor(790)?, Amount::from_minor(990)?];
     car.move_to(place(0.01)).await?;
     job.complete_by_taximeter(TaximeterReading::new(sums[0]), Completion::default()).await?;
-    assert!(matches!(first.pay().await, Err(Error::Bill(total)) if total.amount == sums[0]));
+    assert_matches!(first.pay().await, Err(Error::Bill(total)) if total.amount == sums[0]);
     let first_receipt = first.accept_bill(sums[0]).await?;
 
     let next_job = car.next_job().await?;

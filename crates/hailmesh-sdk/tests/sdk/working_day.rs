@@ -1,5 +1,7 @@
 //! Shifts, bills, no-shows, quotes and customers, on simulated time.
 
+use std::assert_matches;
+
 use futures::future::try_join_all;
 use hailmesh_sdk::node::Action;
 use hailmesh_sdk::types::Role;
@@ -103,7 +105,7 @@ fn a_no_show_is_claimed_after_a_crash_and_a_late_cancellation_has_its_fee() {
         job.arrive().await?;
         sleep(MINUTE).await;
         city.crash(&job).await;
-        assert!(matches!(job.no_show().await, Err(Error::Node(_))));
+        assert_matches!(job.no_show().await, Err(Error::Node(_)));
         let car = Driver::at(place(0.0)).home("car").start(&network).await?;
         let job = car.next_job().await?;
         job.no_show().await?;

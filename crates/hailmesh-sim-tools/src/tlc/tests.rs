@@ -1,3 +1,5 @@
+use std::assert_matches;
+
 use hailmesh_osm::{Tags, sample as pbf};
 use hailmesh_sim::Junction;
 use hailmesh_sim::import::{RoadFiles, roads};
@@ -78,13 +80,9 @@ fn historic_spellings_and_times_are_known() {
 fn wrong_records_are_named() {
     let error = |text: &str, window: &Window| trips("t.csv", text.as_bytes(), window).unwrap_err();
     let wrong_time = error(&TRIPS.replace("2013-11-18 16:", "18/11/2013 16:"), &Window::default());
-    assert!(
-        matches!(&wrong_time, ScenarioError::Value { file, line: 2, column, value, .. }
-            if file == "t.csv" && column == "pickup_datetime" && value == "18/11/2013 16:10:30"),
-        "{wrong_time}"
-    );
+    assert_matches!(&wrong_time, ScenarioError::Value { file, line: 2, column, value, .. } if file == "t.csv" && column == "pickup_datetime" && value == "18/11/2013 16:10:30");
     let missing = error(&TRIPS.replace("pickup_longitude", "zone"), &Window::default());
-    assert!(matches!(missing, ScenarioError::MissingColumn { .. }), "{missing}");
+    assert_matches!(missing, ScenarioError::MissingColumn { .. });
     let zones = error("pickup_datetime,dropoff_datetime,PULocationID\n", &Window::default());
     assert!(zones.to_string().contains("June 2016"), "{zones}");
     let exchanged = error(
@@ -96,11 +94,11 @@ fn wrong_records_are_named() {
         "{exchanged}"
     );
     let later = Window { from: Some("2013-11-19 00:00".to_owned()), ..Window::default() };
-    assert!(matches!(error(TRIPS, &later), ScenarioError::Nothing { .. }));
+    assert_matches!(error(TRIPS, &later), ScenarioError::Nothing { .. });
     let never = Window { from: Some("noon".to_owned()), ..Window::default() };
-    assert!(matches!(error(TRIPS, &never), ScenarioError::Parameter { .. }));
+    assert_matches!(error(TRIPS, &never), ScenarioError::Parameter { .. });
     let too_long = Window { hours: 0, ..Window::default() };
-    assert!(matches!(error(TRIPS, &too_long), ScenarioError::Parameter { .. }));
+    assert_matches!(error(TRIPS, &too_long), ScenarioError::Parameter { .. });
 }
 
 #[test]
@@ -350,13 +348,13 @@ fn an_area_cuts_roads_off() {
         Area::around([(-0.01, -0.01), (0.01, 0.01)].map(|(a, b)| GeoPoint::from_degrees(a, b).unwrap()));
     let part = roads("city.pbf", bytes.as_slice(), area).unwrap_err();
     assert_eq!(whole.junctions, 2, "the loop at 10 leads nowhere, the road to 70 does");
-    assert!(matches!(part, ScenarioError::Nothing { .. }), "{part}");
+    assert_matches!(part, ScenarioError::Nothing { .. });
 }
 
 #[test]
 fn invalid_extracts_are_refused() {
     let error = roads("city.pbf", b"not a map at all".as_slice(), None).unwrap_err();
-    assert!(matches!(&error, ScenarioError::Unreadable { file, .. } if file == "city.pbf"), "{error}");
+    assert_matches!(&error, ScenarioError::Unreadable { file, .. } if file == "city.pbf");
     let error = roads("city.pbf", pbf::extract(&square(), &[]).as_slice(), None).unwrap_err();
-    assert!(matches!(error, ScenarioError::Nothing { .. }), "{error}");
+    assert_matches!(error, ScenarioError::Nothing { .. });
 }

@@ -130,6 +130,8 @@ impl Report {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::super::sample::report;
     use super::*;
 
@@ -149,7 +151,7 @@ mod tests {
 
     #[test]
     fn an_invalid_report_is_refused_with_the_error_position() {
-        assert!(matches!(Report::from_json("{}"), Err(ReportError::Json { line: 1, .. })));
+        assert_matches!(Report::from_json("{}"), Err(ReportError::Json { line: 1, .. }));
         let error = Report::from_json("{\n  \"scenario\": 5}").unwrap_err().to_string();
         assert!(error.contains("line 2"), "{error}");
         let mut long = report();

@@ -1,3 +1,5 @@
+use std::assert_matches;
+
 use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 
@@ -182,7 +184,7 @@ fn a_uniform_speed_replaces_every_speed() {
         assert!(drive.m <= roads.drive(Junction(0), to).m, "the fastest is now the shortest");
     }
     for wrong in [0.0, -1.0, 301.0, f64::NAN, f64::INFINITY] {
-        assert!(matches!(roads.with_uniform_speed(wrong), Err(RoadsError::Speed(_))), "{wrong}");
+        assert_matches!(roads.with_uniform_speed(wrong), Err(RoadsError::Speed(_)), "{wrong}");
     }
 }
 
@@ -197,12 +199,12 @@ fn invalid_networks_are_refused_with_the_reason() {
     };
     let refused = |links: Vec<Link>| Roads::new(points.clone(), links).unwrap_err();
     assert_eq!(Roads::new(Vec::new(), Vec::new()).unwrap_err(), RoadsError::Empty);
-    assert!(matches!(refused(vec![link(0, 3, 1.0, 20.0)]), RoadsError::Endpoint { junction: 3, .. }));
+    assert_matches!(refused(vec![link(0, 3, 1.0, 20.0)]), RoadsError::Endpoint { junction: 3, .. });
     for length in [0.0, -1.0, 101.0, f64::NAN] {
-        assert!(matches!(refused(vec![link(0, 1, length, 20.0)]), RoadsError::Length { link: 0, .. }));
+        assert_matches!(refused(vec![link(0, 1, length, 20.0)]), RoadsError::Length { link: 0, .. });
     }
     for speed in [0.0, 0.9, -1.0, 301.0, f64::NAN] {
-        assert!(matches!(refused(vec![link(0, 1, 1.0, speed)]), RoadsError::LinkSpeed { link: 0, .. }));
+        assert_matches!(refused(vec![link(0, 1, 1.0, speed)]), RoadsError::LinkSpeed { link: 0, .. });
     }
     let disconnected = |from, to| RoadsError::Disconnected { from: Junction(from), to: Junction(to) };
     assert_eq!(refused(Vec::new()), disconnected(0, 1));

@@ -106,6 +106,8 @@ fn is_part(text: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
     use crate::cli::command::{Command, CommandLine};
 
@@ -145,7 +147,7 @@ mod tests {
             assert_eq!(spot(name), Ok(Spot::Named(name.to_owned())));
         }
         assert_eq!(spot("geo:40.7580,-73.9855?z=17"), spot("40.7580N,73.9855W"));
-        assert!(matches!(spot("40.7580N, 73.9855W"), Ok(Spot::Point(_))));
+        assert_matches!(spot("40.7580N, 73.9855W"), Ok(Spot::Point(_)));
         assert!(spot("91,0").is_err() && spot("0,inf").is_err() && spot("40.7580N -73.9855W").is_err());
     }
 

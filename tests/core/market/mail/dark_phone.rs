@@ -1,5 +1,7 @@
 //! One phone is off at the pickup, or at the end (P8.18 to P8.20).
 
+use std::assert_matches;
+
 use hailmesh_market::RideDetails;
 use hailmesh_market::codes::Objection;
 
@@ -89,7 +91,7 @@ fn waiting_ends_when_the_right_code_is_typed_also_through_a_restart() {
     phones.come_back(phones.rider);
     phones.take(Step::Bill);
     assert_eq!(phones.fare(), phones.agreed());
-    assert!(matches!(phones.details(phones.rider).objections[..], [Objection::RideUnwitnessed { .. }]));
+    assert_matches!(phones.details(phones.rider).objections[..], [Objection::RideUnwitnessed { .. }]);
 }
 
 #[test]
@@ -128,10 +130,7 @@ fn a_rider_that_slept_through_the_arrival_shows_the_drivers_time_as_its_word() {
     phones.take(Step::Board);
     phones.world.run(TRIP_MS);
     phones.take(Step::Bill);
-    assert!(matches!(
-        phones.details(phones.rider).objections[..],
-        [Objection::WaitingUnwitnessed { .. }, ..]
-    ));
+    assert_matches!(phones.details(phones.rider).objections[..], [Objection::WaitingUnwitnessed { .. }, ..]);
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! What faults do to a program, to its tasks and to its nodes.
 
+use std::assert_matches;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -146,7 +147,7 @@ fn a_crash_ends_the_tasks_that_the_program_owns_and_spares_the_tests_nodes() {
         let mut survivors = survivors.take();
         survivors.pop();
         for task in survivors {
-            assert!(matches!(task.await?, (Err(Error::Node(_)), Err(Error::Invalid(_)))));
+            assert_matches!(task.await?, (Err(Error::Node(_)), Err(Error::Invalid(_))));
         }
         Ok(())
     });

@@ -551,6 +551,8 @@ fn sync_folder(path: &Path) -> io::Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     /// P11.4, checked with the settings of the connection.
@@ -586,7 +588,7 @@ mod tests {
         fs::remove_file(&path).expect("removed");
         // But an open store does not create its file again when it is missing.
         let error = journal.connect(false, &[0; 32]).await.err();
-        assert!(matches!(error, Some(Error::Missing { .. })), "{error:?}");
+        assert_matches!(error, Some(Error::Missing { .. }));
         assert!(!path.exists());
     }
 }

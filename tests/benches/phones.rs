@@ -135,7 +135,7 @@ impl Phone {
         let mut config =
             net::Config { network, listen: Vec::new(), mdns: false, bootstrap, ..net::Config::default() };
         // The phones share the machine with the relay.
-        (config.tick, config.gossip.heartbeat) = (Duration::from_secs(10), Duration::from_secs(60));
+        (config.tick, config.gossip.heartbeat) = (Duration::from_secs(10), Duration::from_mins(1));
         config.limits.memory_bytes = None;
         let (handle, events, _) = Service::start(config, &seed, None).await.expect("a service");
         tokio::spawn(answer(handle.clone(), events));

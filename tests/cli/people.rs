@@ -43,7 +43,7 @@ async fn saved_texts_reach_the_other_side_whole_and_can_be_exported_and_erased()
     place.wait_offer(&place.home("rider"));
     // Without a currency, the limit is in that of the cars.
     let more = json!({ "to": { "lat": 40.7484, "lon": -73.9857 }, "note": "=1+1", "max_fare": 2_000 });
-    let ride = request(&rider, "one", more, Duration::from_secs(60)).await;
+    let ride = request(&rider, "one", more, Duration::from_mins(1)).await;
     assert_eq!(ride["vehicle"], json!({ "plate": PLATE, "model": "Wagon", "colour": "серебристый" }));
     let home = place.home("driver");
     let id = place.newest(&home)["ride_id"].as_str().expect("an id").to_owned();

@@ -53,7 +53,7 @@ async fn the_first_offer_of_a_new_key_names_its_own_addresses() {
         colour: String::new(),
     };
     let card = MemberCard { name: Text::new("Driver").unwrap(), photo: None };
-    let papers_end = now + Duration::from_secs(86_400);
+    let papers_end = now + Duration::from_hours(24);
     let pass = issuer.pass(now, &Grant { serial: 1, identity, card, vehicle, salt: [1; 32], papers_end });
     let membership = pass.unwrap().open(&identity, &Ed25519).unwrap();
     driver.node.execute(CoopCommand::Member(Some(membership))).await.unwrap();

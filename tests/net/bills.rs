@@ -28,7 +28,7 @@ fn an_hour_more(key: &SigningKey, frame: &Frame) -> Option<Frame> {
     bill.items.push(FareItem { code: ItemCode::Waiting, amount });
     bill.items.sort_by_key(|item| item.code);
     bill.total = bill.total.checked_add(amount).unwrap();
-    bill.wait = Duration::from_secs(3_600);
+    bill.wait = Duration::from_hours(1);
     let forged = Verified::sign(key, honest.network(), bill);
     Some(Frame { content: FrameContent::Statement(forged.bytes().to_vec()), ..frame.clone() })
 }
@@ -62,7 +62,7 @@ async fn an_hour_that_never_was(arrives: bool) {
         })
         .await;
     if arrives {
-        assert_matches!(objection, Objection::Waiting { counted_ms: counted, .. } if counted < Duration::from_secs(60));
+        assert_matches!(objection, Objection::Waiting { counted_ms: counted, .. } if counted < Duration::from_mins(1));
     } else {
         assert_matches!(objection, Objection::NotArrived { sum: charged } if charged.amount.minor() == HOUR);
     }

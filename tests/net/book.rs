@@ -201,7 +201,7 @@ pub(crate) fn offer_from(
     let body = DriverOffer {
         seq: 1,
         issued: now,
-        ttl: hailmesh_types::Duration::from_secs(120),
+        ttl: hailmesh_types::Duration::from_mins(2),
         cell,
         slot: 0,
         live: Some(DriverTerms {

@@ -335,7 +335,7 @@ impl Person {
 /// A request from `NEAR` to `THERE` with a long search.
 pub(crate) fn ride_request() -> RideOrder {
     RideOrder {
-        patience: hailmesh_types::Duration::from_secs(120),
+        patience: hailmesh_types::Duration::from_mins(2),
         name: Text::new("Ada").unwrap(),
         phone: Text::new("555").unwrap(),
         ..RideOrder::new(point(NEAR).0, Some(point(THERE).0))

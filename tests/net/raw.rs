@@ -27,7 +27,7 @@ const PACKET_BYTES: usize = 65_536;
 /// How long an attacker waits for an answer: longer than a node takes to give up (P5.1).
 const ATTACKER_TIMEOUT: Duration = Duration::from_secs(20);
 /// How long an attacker keeps an idle connection.
-const ATTACKER_IDLE: Duration = Duration::from_secs(300);
+const ATTACKER_IDLE: Duration = Duration::from_mins(5);
 
 /// The codec of requests and responses.
 #[derive(Clone, Copy)]

@@ -27,11 +27,8 @@ async fn two_nodes_settle_and_complete_a_ride() {
     ride.board(&driver, &rider).await;
     let view = driver.node.ride(ride.at_driver).await.unwrap().unwrap();
     assert_eq!(view.drop, Some(point(crate::city::THERE)));
-    let figures = Completion {
-        dist_m: Some(1_300),
-        ride_time: Some(Duration::from_secs(300)),
-        ..Completion::default()
-    };
+    let figures =
+        Completion { dist_m: Some(1_300), ride_time: Some(Duration::from_mins(5)), ..Completion::default() };
     driver.execute(Action::Complete(ride.at_driver, figures)).await;
     ride.is_completed(&driver, &rider).await;
 

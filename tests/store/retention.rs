@@ -21,7 +21,7 @@ use tempfile::TempDir;
 use crate::released::{FIRST, Released, SECOND};
 use crate::sample::{id, key, key_record, ride, slot};
 
-const DAY: Duration = Duration::from_secs(24 * 3_600);
+const DAY: Duration = Duration::from_hours(24);
 
 async fn start(home: &Path, role: Role, retention: Option<Retention>) -> NodeHandle {
     start_after(Duration::ZERO, home, role, retention).await
@@ -113,7 +113,7 @@ async fn a_running_node_forgets_when_the_period_is_over() {
             }
         }
     };
-    tokio::time::timeout(Duration::from_secs(60), erased).await.expect("the node says so");
+    tokio::time::timeout(Duration::from_mins(1), erased).await.expect("the node says so");
     assert_eq!(view(&node, ride(0)).await.contact, None);
     node.shutdown().await;
 }

@@ -10,9 +10,9 @@ use std::sync::mpsc::{Receiver, channel};
 use std::time::Duration;
 
 /// Timeout of every wait for a process or for a line of its output.
-pub const DEADLINE: Duration = Duration::from_secs(60);
+pub const DEADLINE: Duration = Duration::from_mins(1);
 /// Timeout of a whole command. Some compute or run a town for half a minute, and a busy machine takes far longer.
-pub const COMMAND_DEADLINE: Duration = Duration::from_secs(180);
+pub const COMMAND_DEADLINE: Duration = Duration::from_mins(3);
 
 /// The libraries of the workspace that the program does not use.
 const UNLINKED_CRATES: [&str; 4] = ["hailmesh_fuzz", "hailmesh_model", "hailmesh_tests", "hailmesh_web"];

@@ -11,8 +11,8 @@ fn a_model_tells_nothing_of_a_place_with_under_ten_trips() {
     for visits in [9, 10] {
         let trip = |number: u32| {
             let ends = [centre, if number < visits { farm } else { station }];
-            let drive = RoutedDrive { ends, start: Timestamp::MIN, time: Duration::from_secs(600) };
-            Sample { drive, took: Duration::from_secs(900) }
+            let drive = RoutedDrive { ends, start: Timestamp::MIN, time: Duration::from_mins(10) };
+            Sample { drive, took: Duration::from_mins(15) }
         };
         let model =
             Fit::of(&TimeModel::around(centre), (0..50).map(trip).collect(), None).unwrap().model.unwrap();

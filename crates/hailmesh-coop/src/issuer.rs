@@ -12,17 +12,17 @@ use hailmesh_wire::{
 use crate::{Base64, FieldError, MapCertificate, Pass, Sealed, Vehicle};
 
 /// How long a credential lasts, and so how long members ride on without their co-op.
-pub const CREDENTIAL_LIFE: Duration = Duration::from_secs(7 * 86_400);
+pub const CREDENTIAL_LIFE: Duration = Duration::from_hours(7 * 24);
 /// The age at which a credential or a revocation is signed anew.
-pub const RENEW_AFTER: Duration = Duration::from_secs(86_400);
+pub const RENEW_AFTER: Duration = Duration::from_hours(24);
 /// Maximum number of serials of one revocation. A serial is needed there only while a credential of it lasts.
 pub const REVOKED_MAX: usize = 256;
 /// A credential begins so much earlier, for phones whose clock is behind.
-const CREDENTIAL_BACKDATING: Duration = Duration::from_secs(3_600);
+const CREDENTIAL_BACKDATING: Duration = Duration::from_hours(1);
 /// A revocation begins so much earlier than it is signed, so that it counts although the issuer's clock is ahead.
-pub const REVOCATION_EARLY: Duration = Duration::from_secs(5 * 86_400);
+pub const REVOCATION_EARLY: Duration = Duration::from_hours(5 * 24);
 /// How long a revocation lasts after it is signed: beyond every credential that it names.
-pub const REVOCATION_LIFE: Duration = Duration::from_secs(30 * 86_400);
+pub const REVOCATION_LIFE: Duration = Duration::from_hours(30 * 24);
 
 /// An issuer.
 #[derive(Debug, Clone)]

@@ -21,7 +21,7 @@ pub const COMPLAINT_PROOF_PATH: &str = "/coop/complaints/proof";
 /// Maximum size in bytes of an answer but the map.
 pub const ANSWER_BYTES_MAX: usize = 64 << 10;
 /// How far the time of a question may be from the co-op's clock.
-pub const QUESTION_LIFE: Duration = Duration::from_secs(600);
+pub const QUESTION_LIFE: Duration = Duration::from_mins(10);
 /// Maximum length in characters of a complaint.
 pub const COMPLAINT_CHARACTERS_MAX: usize = 2_000;
 

@@ -19,7 +19,7 @@ use crate::scene::{DemoConfig, Scene};
 use crate::streets::Streets;
 
 /// How long nothing may happen in compressed time before the demo gives up.
-const STALL_TIMEOUT: Duration = Duration::from_secs(60);
+const STALL_TIMEOUT: Duration = Duration::from_mins(1);
 /// How long the last receipts may take to the other side.
 const RECEIPT_TIMEOUT: Duration = Duration::from_secs(3);
 /// How often the demo polls for them.

@@ -556,12 +556,12 @@ fn certificates(key: &SigningKey, input: &mut Input<'_>) -> (Verified<ShiftCert>
     let start = Timestamp::from_millis(START_MS).expect("a time");
     let credential = Credential {
         serial: u64::from(input.byte() % 3),
-        issued: start - Duration::from_secs(3_600),
+        issued: start - Duration::from_hours(1),
         mode: CredentialMode::Accountable,
         subject: identity().verifying_key().into(),
         roles: Roles::BOTH,
-        from: start - Duration::from_secs(3_600),
-        until: start + Duration::from_secs(10 * 86_400),
+        from: start - Duration::from_hours(1),
+        until: start + Duration::from_hours(10 * 24),
         classes: Vec::new(),
         vehicle_commit: None,
         ext: Extensions::NONE,
@@ -570,11 +570,11 @@ fn certificates(key: &SigningKey, input: &mut Input<'_>) -> (Verified<ShiftCert>
     let named = if input.chance(16) { author(input) } else { key };
     let cert = ShiftCert {
         serial: 1,
-        issued: start - Duration::from_secs(60),
+        issued: start - Duration::from_mins(1),
         subject: named.verifying_key().into(),
         role: hailmesh_types::Role::Driver,
-        from: start - Duration::from_secs(60),
-        until: start + Duration::from_secs(11 * 3_600),
+        from: start - Duration::from_mins(1),
+        until: start + Duration::from_hours(11),
         cred_id: Some(credential.id()),
         replaces: None,
         ext: Extensions::NONE,
@@ -629,7 +629,7 @@ fn revocation(now: Timestamp, input: &mut Input<'_>) -> Vec<u8> {
     let body = Revocation {
         seq: 1 + u64::from(input.byte() % 4),
         issued: now,
-        until: now + Duration::from_secs(86_400),
+        until: now + Duration::from_hours(24),
         serials: vec![u64::from(input.byte() % 3)],
         ext: Extensions::NONE,
     };

@@ -23,7 +23,7 @@ pub const CONNECTIONS_MAX: usize = 1_024;
 /// Time for the handshake of TLS, for the head of a request, and for the handshake of libp2p, each.
 pub const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a connection may download: enough for a large map at 1 Mbit/s.
-const CONNECTION_DURATION_MAX: Duration = Duration::from_secs(1_200);
+const CONNECTION_DURATION_MAX: Duration = Duration::from_mins(20);
 /// Maximum size in bytes of the head of a request.
 const HEAD_BYTES_MAX: usize = 16 << 10;
 /// Pause after a failed accept: the process may have run out of file descriptors.

@@ -6,7 +6,7 @@ use crate::limits::Limits;
 use crate::matching::DRIVE_MAX;
 
 /// The pickup limit of a driver whose offer names none (P5.16).
-pub(crate) const DEFAULT_PICKUP_MAX: Duration = Duration::from_secs(1_800);
+pub(crate) const DEFAULT_PICKUP_MAX: Duration = Duration::from_mins(30);
 use crate::trust::certificates::Level;
 
 /// Network parameters, policy and timers of one marketplace. Timers are those of P12.

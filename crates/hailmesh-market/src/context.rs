@@ -248,7 +248,7 @@ impl Context {
 impl Context {
     /// A context with the default settings, for the tests of a part.
     pub(crate) fn of_test(role: Option<Role>) -> Self {
-        Self::new(Arc::default(), role, [1; 32], Timestamp::MIN + Duration::from_secs(86_400))
+        Self::new(Arc::default(), role, [1; 32], Timestamp::MIN + Duration::from_hours(24))
     }
 
     /// Takes all outputs.

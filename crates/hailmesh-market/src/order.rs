@@ -97,7 +97,7 @@ impl RideOrder {
             party: Seats::ONE,
             features: Features::NONE,
             first: None,
-            patience: Duration::from_secs(60),
+            patience: Duration::from_mins(1),
             pickup_within: None,
             open: true,
             change_car: true,

@@ -3,7 +3,7 @@
 use hailmesh_types::Duration;
 
 /// The longest drive to a pickup of a driver who takes far ones.
-pub(crate) const FAR_PICKUP_MAX: Duration = Duration::from_secs(3_600);
+pub(crate) const FAR_PICKUP_MAX: Duration = Duration::from_hours(1);
 
 /// A user's choices, for [`Action::Prefer`](crate::Action::Prefer).
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

@@ -9,9 +9,9 @@ use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 
 /// The least time between two log lines about one limit.
-const LOG_INTERVAL: Duration = Duration::from_secs(60);
+const LOG_INTERVAL: Duration = Duration::from_mins(1);
 /// How long after its last log line a limit counts as reached.
-const REPORT_TIME: Duration = Duration::from_secs(600);
+const REPORT_TIME: Duration = Duration::from_mins(10);
 
 /// A limit at which a node refuses or drops something.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

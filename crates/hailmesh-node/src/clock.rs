@@ -243,7 +243,7 @@ mod tests {
         let clock = Clock::start();
         let now = Instant::now();
         assert!(clock.instant_of(Timestamp::MIN) >= now);
-        let ahead = clock.instant_of(clock.now() + hailmesh_types::Duration::from_secs(60));
+        let ahead = clock.instant_of(clock.now() + hailmesh_types::Duration::from_mins(1));
         assert!(ahead > now + Duration::from_secs(59) && ahead < now + Duration::from_secs(62));
     }
 

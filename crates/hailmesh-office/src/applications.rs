@@ -19,7 +19,7 @@ use crate::time::{column, shown};
 use crate::{Office, Warning, random};
 
 /// How long an application waits, and how long a declined one is remembered.
-pub const APPLICATION_LIFE: Duration = Duration::from_secs(7 * 86_400);
+pub const APPLICATION_LIFE: Duration = Duration::from_hours(7 * 24);
 
 /// An application that waits for a clerk.
 #[derive(Clone, Serialize)]

@@ -15,7 +15,7 @@ use crate::time::{column, shown};
 use crate::{Office, Page};
 
 /// Wrong sign-ins within this time share an entry.
-const WRONG_SIGN_IN_PERIOD: Duration = Duration::from_secs(3_600);
+const WRONG_SIGN_IN_PERIOD: Duration = Duration::from_hours(1);
 /// Maximum number of entries of wrong sign-ins. The oldest gives way; no other entry ever does.
 const WRONG_SIGN_IN_ENTRIES_MAX: u32 = 200;
 

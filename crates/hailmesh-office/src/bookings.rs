@@ -9,7 +9,7 @@ use crate::error::{OfficeError, Result};
 use crate::store::OfficeTransaction;
 
 /// How long a failed booking is counted.
-const FAILURE_SPAN: Duration = Duration::from_secs(86_400);
+const FAILURE_SPAN: Duration = Duration::from_hours(24);
 
 /// How many bookings an operator has to know of.
 #[derive(Debug, Clone, Copy, Default)]

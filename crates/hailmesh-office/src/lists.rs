@@ -12,7 +12,7 @@ use crate::time::{column, date_of};
 use crate::{APPLICATION_LIFE, Member, Office, Page, Waiting, Warning, store};
 
 /// Papers end soon if they end within this time.
-const EXPIRY_WARNING_PERIOD: Duration = Duration::from_secs(14 * 86_400);
+const EXPIRY_WARNING_PERIOD: Duration = Duration::from_hours(14 * 24);
 
 /// The head of the staff page.
 #[derive(Serialize)]

@@ -15,14 +15,14 @@ use crate::store::OfficeTransaction;
 use crate::time::{DAY_MS, column, from_column};
 
 /// A serial takes up room so much longer than its last credential, for nodes whose clock is behind.
-const CLOCK_SKEW_MARGIN: Duration = Duration::from_secs(3_600);
+const CLOCK_SKEW_MARGIN: Duration = Duration::from_hours(1);
 /// The `seq` of a list is the store's, times this, plus the number of its day: a revocation outranks any date.
 const SEQ_DAYS_MAX: i64 = 100_000;
 /// Maximum number of lists in the news, and how many of the latest revocations may ask for one of their own date.
 const LISTS_MAX: usize = 3;
 const DATED_REVOCATIONS_MAX: u32 = 16;
 /// How far a restored store skips ahead, beyond the lists that it has forgotten, even those of a fast clock.
-const RESTORED_SEQ_ADVANCE: Duration = Duration::from_secs(30 * 86_400);
+const RESTORED_SEQ_ADVANCE: Duration = Duration::from_hours(30 * 24);
 
 impl Office {
     /// The profile and the revocation, which is signed anew each day. Applications that have expired are erased on

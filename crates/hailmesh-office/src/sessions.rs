@@ -12,9 +12,9 @@ use crate::time::{column, shown};
 use crate::{Office, now, random};
 
 /// How long a sign-in link can be used.
-const LINK_LIFETIME: Duration = Duration::from_secs(86_400);
+const LINK_LIFETIME: Duration = Duration::from_hours(24);
 /// How long a session lasts.
-pub(crate) const SESSION_LIFETIME: Duration = Duration::from_secs(30 * 86_400);
+pub(crate) const SESSION_LIFETIME: Duration = Duration::from_hours(30 * 24);
 /// Maximum length in characters of a clerk's name.
 const NAME_CHARACTERS_MAX: usize = 64;
 

@@ -16,7 +16,7 @@ use crate::store::{self, OfficeTransaction};
 use crate::time::{column, shown};
 
 /// How long it counts that a member's clock disagreed.
-const CLOCK_REPORT_LIFETIME: Duration = Duration::from_secs(3_600);
+const CLOCK_REPORT_LIFETIME: Duration = Duration::from_hours(1);
 /// So many members must disagree with the office's clock, unless it has fewer.
 const CLOCK_REPORTS_MIN: usize = 2;
 

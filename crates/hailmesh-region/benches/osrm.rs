@@ -61,7 +61,7 @@ async fn ours(extract: &Path) -> Outcome<([f64; 4], Vec<GeoPoint>)> {
 
     let began = Instant::now();
     for pickup in &places[..PICKUPS as usize] {
-        let mut approaches = roads.approaches(*pickup, Vehicle::Car, Duration::from_secs(7_200))?;
+        let mut approaches = roads.approaches(*pickup, Vehicle::Car, Duration::from_hours(2))?;
         for car in &places {
             black_box(roads.approach(*car, &mut approaches)?);
         }

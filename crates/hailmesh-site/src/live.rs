@@ -18,7 +18,7 @@ use crate::table::{Refusal, Table, token};
 /// Maximum number of links, ended ones included.
 const LINKS_MAX: usize = 4_096;
 /// A link is forgotten so long after the last request of a writer.
-const LINK_LIFETIME: Duration = Duration::from_secs(3_600);
+const LINK_LIFETIME: Duration = Duration::from_hours(1);
 /// Maximum size in bytes of a report.
 const REPORT_BYTES_MAX: usize = 2_048;
 

@@ -84,7 +84,7 @@ mod tests {
 
     #[test]
     fn a_flood_evicts_only_its_own_entries_and_all_expire_unless_renewed() {
-        let (hour, now) = (Duration::from_secs(3_600), Instant::now());
+        let (hour, now) = (Duration::from_hours(1), Instant::now());
         let (mut table, honest) = (Table::new(3, hour), [192, 0, 2, 1].into());
         for n in 0..9 {
             table.renew([n; 16], if n == 0 { honest } else { [192, 0, 2, 2].into() }, now, || n);

@@ -6,7 +6,7 @@ use hailmesh_market::journal::{RideId, SecretPurpose};
 use hailmesh_types::Timestamp;
 
 /// How long other people's contact details stay after a ride has ended, unless the user sets a period.
-pub const CONTACTS_KEPT: Duration = Duration::from_secs(30 * 24 * 3_600);
+pub const CONTACTS_KEPT: Duration = Duration::from_hours(30 * 24);
 
 /// A choice among the rides that have ended. It never includes an open ride.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

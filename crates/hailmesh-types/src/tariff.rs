@@ -106,9 +106,9 @@ impl Default for Tariff {
             per_min: 30,
             minimum: 500,
             wait_per_min: 30,
-            wait_free: Duration::from_secs(180),
+            wait_free: Duration::from_mins(3),
             cancel_fee: 300,
-            cancel_free: Duration::from_secs(120),
+            cancel_free: Duration::from_mins(2),
             no_show_fee: 500,
             surge: SURGE_ONE,
         }
@@ -116,7 +116,7 @@ impl Default for Tariff {
 }
 
 /// The shortest free waiting time that counts as usual.
-const WAIT_FREE_USUAL: Duration = Duration::from_secs(120);
+const WAIT_FREE_USUAL: Duration = Duration::from_mins(2);
 
 /// `a / b` rounded half up (P9.1).
 const fn rd(a: u128, b: u128) -> u128 {
@@ -274,7 +274,7 @@ mod tests {
     fn worked_example() {
         // 250 + 120 × 6.2 + 30 × 14 = 250 + 744 + 420 = 1414; × 1.5 = 2121; 2 min over: 60.
         let tariff = Tariff { surge: 1_500, ..Tariff::default() };
-        let fare = tariff.fare(6_200, Duration::from_secs(840), Duration::from_secs(300)).unwrap();
+        let fare = tariff.fare(6_200, Duration::from_mins(14), Duration::from_mins(5)).unwrap();
         assert_eq!(fare.total.minor(), 2_181);
         assert_eq!(fare.surge.minor(), 707);
         assert_eq!(fare.waiting.minor(), 60);

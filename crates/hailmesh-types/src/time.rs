@@ -87,6 +87,18 @@ impl Duration {
         Self(secs.saturating_mul(1000))
     }
 
+    /// A span from minutes; saturating.
+    #[must_use]
+    pub const fn from_mins(mins: u32) -> Self {
+        Self::from_secs(60).saturating_mul(mins)
+    }
+
+    /// A span from hours; saturating.
+    #[must_use]
+    pub const fn from_hours(hours: u32) -> Self {
+        Self::from_secs(3_600).saturating_mul(hours)
+    }
+
     /// The duration in milliseconds.
     #[must_use]
     pub const fn as_millis(self) -> u32 {

@@ -10,7 +10,7 @@ use crate::site::{Token, public_token};
 use crate::{DecodeError, Opening, prefixed};
 
 /// How long a relay keeps a letter.
-pub const LETTER_LIFETIME: Duration = Duration::from_secs(7 * 24 * 3_600);
+pub const LETTER_LIFETIME: Duration = Duration::from_hours(7 * 24);
 /// Maximum size in bytes of a sealed letter.
 pub const SEALED_BYTES_MAX: usize = 7 * PADDING_STEP_BYTES;
 /// Maximum number of mailboxes that one FETCH names.

@@ -12,7 +12,7 @@ pub const CHANGES_MAX: u8 = 4;
 const LABEL_BYTES_MAX: usize = 128;
 /// The bounds of a REQUEST's figures (P4.5).
 const DIST_MAX_M: u32 = 500_000;
-const RIDE_TIME_MAX: Duration = Duration::from_secs(12 * 3_600);
+const RIDE_TIME_MAX: Duration = Duration::from_hours(12);
 
 const STOP_COUNT: u16 = 0x0057;
 const ROUTE_SUPPORT: u16 = 0x0058;

@@ -27,7 +27,7 @@ pub(crate) fn offer(number: u32, topic: &Topic) -> Vec<u8> {
         subject,
         role: Role::Driver,
         from: now,
-        until: now + hailmesh_types::Duration::from_secs(12 * 3_600),
+        until: now + hailmesh_types::Duration::from_hours(12),
         cred_id: None,
         replaces: None,
         ext: Extensions::NONE,
@@ -38,7 +38,7 @@ pub(crate) fn offer(number: u32, topic: &Topic) -> Vec<u8> {
     let body = DriverOffer {
         seq: 1,
         issued: now,
-        ttl: hailmesh_types::Duration::from_secs(120),
+        ttl: hailmesh_types::Duration::from_mins(2),
         cell: place(number, district),
         slot: 0,
         live: Some(DriverTerms {

@@ -64,7 +64,7 @@ struct PlannedKill {
 impl PlannedKill {
     fn draw(rng: &mut ChaCha8Rng, per_minute: u32) -> Self {
         let share = f64::from(rng.random_range(1..=1_000_000)) / 1_000_000.0;
-        let mean = Duration::from_secs(60).as_secs_f64() / f64::from(per_minute);
+        let mean = Duration::from_mins(1).as_secs_f64() / f64::from(per_minute);
         // A settlement takes ten to twenty milliseconds with a disk.
         let aim = match rng.random_range(0..100) {
             0..26 => KillTarget::Any,

@@ -48,7 +48,7 @@ use stage::SharedState;
 
 /// How long the last rides may take after the last kill. The longest has a driver who waits
 /// three minutes for a rider who does not come, or two minutes for the rider's signature.
-const DRAIN_TIMEOUT: Duration = Duration::from_secs(300);
+const DRAIN_TIMEOUT: Duration = Duration::from_mins(5);
 /// How often the soak takes samples of the processes.
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(15);
 /// The random stream for the places of drivers; people use those below, kills those above.

@@ -26,8 +26,8 @@ const SEARCH_MS: u64 = 20_000;
 /// How long a rider waits for the pickup before it cancels, and on board before it ends the
 /// ride without the driver, and how long a driver waits at the pickup before it claims a
 /// no-show (P9.6 requires 180 s).
-const PICKUP_TIMEOUT: Duration = Duration::from_secs(120);
-const RIDE_TIMEOUT: Duration = Duration::from_secs(240);
+const PICKUP_TIMEOUT: Duration = Duration::from_mins(2);
+const RIDE_TIMEOUT: Duration = Duration::from_mins(4);
 const NO_SHOW_DELAY: Duration = Duration::from_secs(185);
 /// Half the width and height of the city around Times Square, degrees.
 const RADIUS_DEGREES: f64 = 0.018;

@@ -16,7 +16,7 @@ use tokio::sync::{Notify, broadcast};
 use crate::node::{Node, ProcessMessage, Role, command};
 
 /// How long a running node may be silent, or refuse to sign.
-const SILENCE_TIMEOUT: Duration = Duration::from_secs(60);
+const SILENCE_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// An event that a kill may wait for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -20,7 +20,7 @@ use crate::process::{FROM, Place, TO, text, texts};
 const ROOT: [u8; 32] = [1; 32];
 const ISSUER: [u8; 32] = [2; 32];
 const OTHER: [u8; 32] = [3; 32];
-const DAY: Duration = Duration::from_secs(86_400);
+const DAY: Duration = Duration::from_hours(24);
 
 /// A site that answers what the test has set.
 struct Mock {

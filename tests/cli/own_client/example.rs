@@ -10,7 +10,7 @@ use super::address_of;
 use crate::process::{AT, Node, Place, text};
 
 const NETWORK: &str = "redial";
-const DEADLINE: Duration = Duration::from_secs(60);
+const DEADLINE: Duration = Duration::from_mins(1);
 
 /// Forwards a new port to this one, and hands over each connection, so that a test can cut it.
 fn forward(to: u16) -> (u16, Receiver<TcpStream>) {

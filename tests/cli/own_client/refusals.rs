@@ -112,7 +112,7 @@ fn each_mistake_is_refused_with_its_clause_and_field() {
     let mistakes: [(Mistake, &str); 15] = [
         (in_envelope(|length| length - 1), "REQUEST P2.5 signature"),
         (in_envelope(|_| 5), "REQUEST P5.6 network_id"),
-        (request(|body| body.issued = body.issued - Duration::from_secs(600)), "REQUEST P5.6 issued"),
+        (request(|body| body.issued = body.issued - Duration::from_mins(10)), "REQUEST P5.6 issued"),
         (request(|body| body.offer_id = UNKNOWN), "REQUEST P6.20 offer_id"),
         (request(|body| body.driver_slot = 9), "REQUEST P6.20 driver_slot"),
         (request(|body| body.party = Seats::new(16).unwrap()), "REQUEST P6.20 party"),
@@ -139,11 +139,11 @@ fn each_mistake_is_refused_with_its_clause_and_field() {
 #[test]
 fn a_figure_in_a_wrong_unit_is_logged_with_its_bound() {
     assert_logged(
-        request(|body| body.issued = body.issued + Duration::from_secs(600)),
+        request(|body| body.issued = body.issued + Duration::from_mins(10)),
         "REQUEST P5.6 issued is 600 s ahead of this clock: at most 30 s",
     );
     assert_logged(
-        request(|body| body.issued = body.issued - Duration::from_secs(600)),
+        request(|body| body.issued = body.issued - Duration::from_mins(10)),
         "REQUEST P5.6 issued is 600 s behind this clock",
     );
     assert_logged(

@@ -39,7 +39,7 @@ fn waiting_without_an_arrival_is_never_signed() {
     pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
     let honest = pair.said::<Complete>();
     pair.heal();
-    let hour = Duration::from_secs(3_600);
+    let hour = Duration::from_hours(1);
     let invented = pair.sign(&honest, |bill| charge_waiting(bill, 57 * 30, hour));
     pair.say(&invented);
     assert_eq!(objections(&pair), [Objection::NotArrived { sum: usd(1_710) }]);
@@ -86,12 +86,12 @@ fn a_node_counts_the_waiting_itself() {
     pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
     let honest = pair.said::<Complete>();
     pair.heal();
-    pair.say(&pair.sign(&honest, |bill| charge_waiting(bill, 57 * 30, Duration::from_secs(3_600))));
+    pair.say(&pair.sign(&honest, |bill| charge_waiting(bill, 57 * 30, Duration::from_hours(1))));
     let [objection @ Objection::Waiting { charged_ms: charged, counted_ms: counted }] = objections(&pair)[..]
     else {
         panic!("{:?}", objections(&pair))
     };
-    assert_eq!(charged, Duration::from_secs(3_600));
+    assert_eq!(charged, Duration::from_hours(1));
     assert!((59_500..61_000).contains(&counted.as_millis()), "{counted:?}");
     assert!(objection.to_string().starts_with("the bill charges 60:00 min of waiting, but"), "{objection}");
     assert_eq!(pair.replies::<Cosign>(), 0);
@@ -180,7 +180,7 @@ fn the_user_confirms_the_fare_of_a_ride_without_a_destination() {
     let mut pair = Pair::with_request(305, |request| request.to = None);
     pair.board();
     pair.world.run(600_000);
-    let hour = Some(Duration::from_secs(3_600));
+    let hour = Some(Duration::from_hours(1));
     let figures = Completion { dist_m: Some(29_000), ride_time: hour, ..Completion::default() };
     pair.drive(|ride| Action::Complete(ride, figures)).unwrap();
     pair.world.run(1_000);
@@ -472,7 +472,7 @@ fn a_bill_that_is_dated_ahead_is_still_early() {
     pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
     let honest = pair.said::<Complete>();
     pair.heal();
-    pair.say(&pair.sign(&honest, |bill| bill.issued = bill.issued + Duration::from_secs(7_200)));
+    pair.say(&pair.sign(&honest, |bill| bill.issued = bill.issued + Duration::from_hours(2)));
     assert_matches!(objections(&pair)[..], [Objection::Early { .. }]);
     assert_eq!(pair.replies::<Cosign>(), 0);
 }

@@ -194,7 +194,7 @@ fn an_extra_on_a_change_needs_the_user_and_a_claim_has_the_new_total() {
 #[test]
 fn a_node_that_accepts_by_itself_asks_its_user_when_a_promise_is_in_the_way() {
     let mut pair = on_board(&[], THERE, AcceptMode::Auto);
-    let at = pair.world.time(pair.driver) + Duration::from_secs(1_500);
+    let at = pair.world.time(pair.driver) + Duration::from_mins(25);
     let pickup = Private(Cell::at(place(HERE).0, Resolution::PICKUP));
     let promise = PromisedTime { from: at, pickup_at: at, until: at, pickup, fare: usd(900).amount };
     pair.world.tell_coop(pair.driver, CoopCommand::PromisedTimes(vec![promise])).unwrap();

@@ -32,7 +32,7 @@ impl Street {
         let rider = world.rider();
         world.execute(rider, Action::Move(place(NEAR))).unwrap();
         world.run(5_000);
-        let request = RideOrder { patience: Duration::from_secs(600), ..ride_request(NEAR, THERE) };
+        let request = RideOrder { patience: Duration::from_mins(10), ..ride_request(NEAR, THERE) };
         let heard = world.hosts[rider].market.as_ref().unwrap().snapshot(world.time(rider)).drivers;
         assert_eq!(heard, cars);
         let ride = world.ask(rider, request);
@@ -278,7 +278,7 @@ fn a_driver_who_lets_real_riders_wait_does_not_take_them_for_fakes() {
     let mut street = Street::new(1);
     for _ in 0..5 {
         let rider = street.world.rider();
-        let request = RideOrder { patience: Duration::from_secs(600), ..ride_request(NEAR, THERE) };
+        let request = RideOrder { patience: Duration::from_mins(10), ..ride_request(NEAR, THERE) };
         street.world.ask(rider, request);
     }
     street.world.run(100_000);
@@ -317,7 +317,7 @@ fn a_car_that_was_cancelled_for_being_late_is_not_asked_again_from_there() {
     let mut world = World::of(46);
     let (late, other, rider) = (person(&mut world, PLACES[0]), person(&mut world, PLACES[1]), world.rider());
     let request = RideOrder {
-        pickup_within: Some(Duration::from_secs(600)),
+        pickup_within: Some(Duration::from_mins(10)),
         change_car: false,
         ..ride_request(NEAR, THERE)
     };

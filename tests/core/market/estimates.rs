@@ -28,7 +28,7 @@ const PLAIN: Map = Map(1.3, 240.0);
 
 impl TravelTime for Map {
     fn drive(&self, _: Spot, _: Spot) -> Duration {
-        Duration::from_secs(60)
+        Duration::from_mins(1)
     }
 
     fn ride(&self, from: GeoPoint, to: GeoPoint, _: Class) -> Option<(u32, Duration)> {

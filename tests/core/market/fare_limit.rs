@@ -31,7 +31,7 @@ fn quote_short_trip(world: &mut World, rider: Name) {
 }
 
 fn long_trip() -> RideOrder {
-    RideOrder { patience: Duration::from_secs(600), ..ride_request(HERE, &off(-6_000.0, 0.0)) }
+    RideOrder { patience: Duration::from_mins(10), ..ride_request(HERE, &off(-6_000.0, 0.0)) }
 }
 
 fn waits_for(world: &World, rider: Name, ride: RideId) -> Option<WaitsFor> {

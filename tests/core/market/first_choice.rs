@@ -16,7 +16,7 @@ use crate::signal_gaps::cut_off;
 use crate::world::*;
 
 fn patient() -> RideOrder {
-    RideOrder { patience: Duration::from_secs(600), change_car: false, ..ride_request(HERE, THERE) }
+    RideOrder { patience: Duration::from_mins(10), change_car: false, ..ride_request(HERE, THERE) }
 }
 
 fn listening(world: &mut World) -> Name {
@@ -82,11 +82,7 @@ fn a_free_car_leaves_a_published_cell_at_once_if_its_streets_lead_away() {
     impl TravelTime for OneWay {
         fn drive(&self, from: Spot, to: Spot) -> Duration {
             let plain = StraightLine { speed_kmh: 30 }.drive(from, to);
-            if matches!(from, Spot::Cell(cell) if cell == self.0) {
-                Duration::from_secs(1_200)
-            } else {
-                plain
-            }
+            if matches!(from, Spot::Cell(cell) if cell == self.0) { Duration::from_mins(20) } else { plain }
         }
     }
     let behind = Cell::at(place(HERE).0, Resolution::DRIVER);

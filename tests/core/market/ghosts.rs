@@ -26,7 +26,7 @@ fn a_rider_that_missed_a_withdrawal_asks_a_busy_driver_only_once() {
         // From here on the second rider hears nothing: the offer is a ghost to it.
         world.network.deaf.insert(second);
         assert!(world.run_until(20_000, |world| world.state(first, ride) == Some(RideState::EnRoute)));
-        let request = RideOrder { patience: Duration::from_secs(600), ..ride_request(NEAR, THERE) };
+        let request = RideOrder { patience: Duration::from_mins(10), ..ride_request(NEAR, THERE) };
         let waiting = world.ask(second, request);
         world.run(90_000);
         assert_eq!(world.times_sent(second, Kind::Request), 1, "{}", world.transcript());

@@ -168,8 +168,7 @@ fn a_car_without_a_fix_takes_no_ride_until_its_next_position() {
 fn a_refused_rider_is_invited_when_the_heading_ends() {
     let (mut world, car) = car_toward(place(GOAL).0);
     let rider = world.rider();
-    let ride =
-        world.ask(rider, RideOrder { patience: Duration::from_secs(600), ..ride_request(NEAR, SOUTH) });
+    let ride = world.ask(rider, RideOrder { patience: Duration::from_mins(10), ..ride_request(NEAR, SOUTH) });
     world.run(40_000);
     world.execute(car, Action::Head(None)).unwrap();
     world.run(15_000);

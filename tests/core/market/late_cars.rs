@@ -230,7 +230,7 @@ fn only_an_order_takes_a_dearer_car_unasked_once_its_car_has_cancelled_or_is_los
         for is_order in [false, true] {
             let mut wait = Wait::new(1_000.0, |order| {
                 order.takes_dearer_replacement = is_order;
-                order.patience = Duration::from_secs(600);
+                order.patience = Duration::from_mins(10);
             });
             let dearer = wait.dearer_car();
             lose_car(&mut wait);

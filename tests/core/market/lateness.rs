@@ -88,7 +88,7 @@ fn congested_riders_pause_after_a_rival_has_got_their_car() {
 }
 
 fn patient_request() -> RideOrder {
-    RideOrder { patience: Duration::from_secs(600), ..ride_request(HERE, THERE) }
+    RideOrder { patience: Duration::from_mins(10), ..ride_request(HERE, THERE) }
 }
 
 /// Each driver says yes within three seconds of a ring. Returns whether all cars are on their way in time.

@@ -441,7 +441,7 @@ fn a_letter_carries_nothing_of_a_handshake() {
     let ack = phones.world.statements::<hailmesh_wire::Ack>(driver, Whose::Own).pop().unwrap();
     assert!(letter.add(ack.bytes()));
     let mailbox = drivers_mailbox(&phones);
-    let expires = phones.world.time(phones.relay) + Duration::from_secs(3_600);
+    let expires = phones.world.time(phones.relay) + Duration::from_hours(1);
     tamper(&mut phones, vec![StoredMessage::new(mailbox.address(), expires, mailbox.seal(&letter))]);
     let sent = phones.world.sent.len();
     phones.switch_to(rider);

@@ -23,7 +23,7 @@ pub(crate) fn off(north_m: f64, east_m: f64) -> String {
 /// A rider who has begun to wait for up to ten minutes.
 fn waiting(world: &mut World, from: &str) -> (Name, RideId) {
     let rider = world.rider();
-    let request = RideOrder { patience: Duration::from_secs(600), ..ride_request(from, THERE) };
+    let request = RideOrder { patience: Duration::from_mins(10), ..ride_request(from, THERE) };
     let ride = world.ask(rider, request);
     (rider, ride)
 }
@@ -59,7 +59,7 @@ struct Motorway;
 
 impl TravelTime for Motorway {
     fn drive(&self, _: Spot, _: Spot) -> Duration {
-        Duration::from_secs(60)
+        Duration::from_mins(1)
     }
 
     fn ride(&self, from: GeoPoint, to: GeoPoint, _: Class) -> Option<(u32, Duration)> {
@@ -175,13 +175,13 @@ fn a_car_that_cannot_be_there_in_time_is_not_asked() {
     world.execute(rider, Action::Move(place(NEAR))).unwrap();
     world.run(1_000);
     // The drive takes about four minutes.
-    let hurried = RideOrder { pickup_within: Some(Duration::from_secs(120)), ..ride_request(NEAR, THERE) };
+    let hurried = RideOrder { pickup_within: Some(Duration::from_mins(2)), ..ride_request(NEAR, THERE) };
     let ride = world.ask(rider, hurried);
     world.run(61_000);
     let view = world.view(rider, ride);
     assert_eq!((view.state, view.asked), (RideState::Expired, 0));
     assert_eq!(view.no_match.unwrap().explain.excluded_by_name().get("too_far"), Some(&1));
-    let content = RideOrder { pickup_within: Some(Duration::from_secs(300)), ..ride_request(NEAR, THERE) };
+    let content = RideOrder { pickup_within: Some(Duration::from_mins(5)), ..ride_request(NEAR, THERE) };
     let ride = world.ask(rider, content);
     assert!(world.run_until(2_000, |world| is_taken(world, (rider, ride))));
 }
@@ -216,7 +216,7 @@ fn the_smaller_side_is_served_over_a_lossy_network() {
             .map(|_| {
                 let rider = world.join(Some(Role::Rider), Config::default());
                 let request =
-                    RideOrder { patience: Duration::from_secs(600), ..ride_request(&place(), THERE) };
+                    RideOrder { patience: Duration::from_mins(10), ..ride_request(&place(), THERE) };
                 let ride = world.ask(rider, request);
                 (rider, ride)
             })
@@ -385,7 +385,7 @@ fn a_rider_that_has_waited_for_minutes_comes_before_a_somewhat_nearer_one() {
         let rider = world.rider();
         (
             rider,
-            world.ask(rider, RideOrder { patience: Duration::from_secs(900), ..ride_request(from, THERE) }),
+            world.ask(rider, RideOrder { patience: Duration::from_mins(15), ..ride_request(from, THERE) }),
         )
     };
     let early = join(&mut world, &off(1_500.0, 0.0));
@@ -464,7 +464,7 @@ fn invitations_of_many_cars_at_one_address_meet_no_limit() {
     }
     let rider = world.rider();
     world.run(30_000);
-    world.ask(rider, RideOrder { pickup_within: Some(Duration::from_secs(60)), ..ride_request(HERE, THERE) });
+    world.ask(rider, RideOrder { pickup_within: Some(Duration::from_mins(1)), ..ride_request(HERE, THERE) });
     world.run(59_000);
     let transcript = world.transcript();
     assert!(

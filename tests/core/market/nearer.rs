@@ -90,7 +90,7 @@ pub(crate) struct Slow;
 
 impl TravelTime for Slow {
     fn drive(&self, _: Spot, _: Spot) -> Duration {
-        Duration::from_secs(300)
+        Duration::from_mins(5)
     }
 }
 

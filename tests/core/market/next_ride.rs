@@ -271,7 +271,7 @@ fn a_delayed_rider_is_told_once_and_leaves_for_free() {
 fn a_busy_car_is_asked_once_a_delay_would_still_be_in_time() {
     let (mut taxi, _) = Taxi::with_passenger();
     let rider = taxi.world.rider();
-    let limit = Duration::from_secs(660);
+    let limit = Duration::from_mins(11);
     let ride = taxi
         .world
         .ask(rider, RideOrder { patience: limit, pickup_within: Some(limit), ..ride_request(BEYOND, HERE) });
@@ -297,7 +297,7 @@ fn a_rise_of_all_prices_does_not_defer_a_busy_car() {
     let rider = taxi.world.rider();
     let max_fare =
         Some(Money { amount: Amount::from_minor(10_000).unwrap(), currency: profile().tariff.currency });
-    let patience = Duration::from_secs(1_800);
+    let patience = Duration::from_mins(30);
     let ride =
         taxi.world.ask(rider, RideOrder { patience, max_fare, ..ride_request(BEYOND, &off(15_000.0, 0.0)) });
     taxi.world.run(3_000);

@@ -105,7 +105,7 @@ fn search_with_slow_car() -> (World, Name, Name) {
     let car = starting(&mut world, &north(3_000.0));
     give(&mut world, car, SLOW_GUESS);
     world.run(180_000);
-    let patience = Duration::from_secs(540);
+    let patience = Duration::from_mins(9);
     world.ask(
         rider,
         RideOrder { pickup_within: Some(patience), patience, ..ride_request(&north(0.0), THERE) },
@@ -140,7 +140,7 @@ fn a_drive_at_over_twice_the_usual_speed_is_believed() {
         give(&mut world, name, Map { speed_kmh: 110, is_guess: false });
     }
     let request =
-        RideOrder { pickup_within: Some(Duration::from_secs(240)), ..ride_request(&north(0.0), THERE) };
+        RideOrder { pickup_within: Some(Duration::from_mins(4)), ..ride_request(&north(0.0), THERE) };
     world.ask(rider, request);
     agree(&mut world, car, rider);
     assert_eq!(world.last_state(car), Some(RideState::EnRoute));
@@ -169,7 +169,7 @@ fn a_car_whose_own_cell_is_cut_off_from_it_publishes_its_block() {
     world.request(rider, &north(300.0), THERE);
     world.run(10_000);
     let accept = world.statements::<Accept>(rider, Whose::Theirs).pop().unwrap();
-    assert!(accept.body().eta < Duration::from_secs(300), "{:?}", accept.body().eta);
+    assert!(accept.body().eta < Duration::from_mins(5), "{:?}", accept.body().eta);
 }
 
 #[test]

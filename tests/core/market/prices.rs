@@ -164,8 +164,8 @@ fn a_car_in_another_town_is_neither_asked_nor_does_it_come() {
     assert_eq!(world.last_state(driver), None, "and it has invited no rider");
 
     // A rider that asks for it anyway is refused by the driver.
-    let careless = Config { pickup_max: Duration::from_secs(7_200), ..Config::default() };
-    let strict = Config { pickup_max: Duration::from_secs(60), ..Config::default() };
+    let careless = Config { pickup_max: Duration::from_hours(2), ..Config::default() };
+    let strict = Config { pickup_max: Duration::from_mins(1), ..Config::default() };
     let mut world = World::of(335);
     let driver = world.driver_with(HERE, |config| *config = strict.clone(), |_| {});
     let rider = world.join(Some(Role::Rider), careless);
@@ -216,7 +216,7 @@ fn a_rate_from_before_the_half_hour_does_not_bar_the_night_price() {
         let unattended = hailmesh_market::DriverProfile { tariff: day, accept_mode: by_hand, ..profile() };
         world.execute(driver, Action::GoOnline(unattended)).unwrap();
         world.run(age_ms);
-        let request = RideOrder { patience: Duration::from_secs(120), ..ride_request(NEAR, THERE) };
+        let request = RideOrder { patience: Duration::from_mins(2), ..ride_request(NEAR, THERE) };
         let mut ride = world.ask(rider, request.clone());
         world.run(1_000);
         world.execute(driver, Action::GoOffline).unwrap();

@@ -144,7 +144,7 @@ fn quote_request_agreement_and_map_show_one_time_on_the_first_pickup_of_a_shift(
         assert!(
             !is_within_s(quote.drive, real, 60)
                 && least <= real
-                && real <= most.saturating_add(Duration::from_secs(60))
+                && real <= most.saturating_add(Duration::from_mins(1))
         );
 
         let ride = world.ask(rider, request);
@@ -483,7 +483,7 @@ fn a_late_car_does_not_exclude_the_other_cars_of_its_coarse_cell() {
     let mut world = World::of(59);
     let late = starting(&mut world, &north(-400.0));
     let rider = listening(&mut world, &north(400.0));
-    let pickup_within = Some(Duration::from_secs(300));
+    let pickup_within = Some(Duration::from_mins(5));
     let request = RideOrder { pickup_within, change_car: false, ..ride_request(&north(400.0), THERE) };
     let ride = world.ask(rider, request.clone());
     agree(&mut world, late, rider);

@@ -21,7 +21,7 @@ fn rider(world: &mut World, north_m: f64, party: u8) -> Name {
 }
 
 fn ask(world: &mut World, rider: Name, north_m: f64, party: u8) {
-    let (patience, party) = (Duration::from_secs(900), Seats::new(party).unwrap());
+    let (patience, party) = (Duration::from_mins(15), Seats::new(party).unwrap());
     world.ask(rider, RideOrder { patience, party, ..ride_request(&off(north_m, 0.0), THERE) });
 }
 
@@ -120,7 +120,7 @@ fn a_far_rider_cannot_claim_to_be_next_door() {
     let liar = world.rider();
     world.hosts[liar].market.as_mut().unwrap().set_travel_time(Arc::new(StraightLine { speed_kmh: 200 }));
     let request = ride_request(&off(3_500.0, 0.0), &off(3_600.0, 0.0));
-    world.ask(liar, RideOrder { patience: Duration::from_secs(900), ..request });
+    world.ask(liar, RideOrder { patience: Duration::from_mins(15), ..request });
     rider(&mut world, 600.0, 2);
     rider(&mut world, 0.0, 4);
     world.run(20_000);

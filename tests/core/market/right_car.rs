@@ -34,7 +34,7 @@ impl Street {
         let rider = world.rider();
         world.execute(rider, Action::Move(place(HERE))).unwrap();
         world.run(30_000);
-        let patience = Duration::from_secs(600);
+        let patience = Duration::from_mins(10);
         let mut order = RideOrder { patience, ..ride_request(HERE, THERE) };
         order.asks_about_silent_car = asks_about_silent_car;
         world.execute(rider, order).unwrap();

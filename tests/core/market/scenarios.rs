@@ -595,7 +595,7 @@ fn a_patient_rider_takes_the_first_driver_that_becomes_free() {
     let (driver, rider, ride) = firm_pair(&mut world);
     let second = world.rider();
     let mut patient = ride_request(NEAR, THERE);
-    patient.patience = Duration::from_secs(300);
+    patient.patience = Duration::from_mins(5);
     let waiting = world.ask(second, patient);
     world.run(20_000);
     finish(&mut world, driver, rider, ride);

@@ -26,7 +26,7 @@ fn order(world: &mut World, rider: Name) {
         rider,
         RideOrder {
             change_car: false,
-            patience: Duration::from_secs(600),
+            patience: Duration::from_mins(10),
             ..ride_request(&north(0.0), THERE)
         },
     );

@@ -495,7 +495,7 @@ fn a_car_that_is_silent_from_the_agreement_on_is_left_and_the_search_goes_on() {
     let silent = world.driver(HERE);
     let mut config = Config::default();
     // A node that asks its partners seldom asks this one early all the same.
-    (config.timers.status, config.timers.unreach) = (Duration::from_secs(60), Duration::from_secs(180));
+    (config.timers.status, config.timers.unreach) = (Duration::from_mins(1), Duration::from_mins(3));
     let rider = world.join(Some(Role::Rider), config);
     world.run(500);
     let ride = world.request(rider, HERE, THERE);

@@ -212,7 +212,7 @@ fn a_metered_ride_is_billed_for_the_time_on_board() {
     pair.world.run(59_900);
     pair.drive(|ride| Action::Complete(ride, Completion { dist_m: Some(400), ..Completion::default() }))
         .unwrap();
-    assert_eq!(pair.said::<Complete>().body().ride_time, Duration::from_secs(60));
+    assert_eq!(pair.said::<Complete>().body().ride_time, Duration::from_mins(1));
 }
 
 #[test]

@@ -13,7 +13,7 @@ use crate::world::*;
 
 fn search(world: &mut World, change: impl FnOnce(&mut RideOrder)) -> (Name, RideId) {
     let rider = world.rider();
-    let mut request = RideOrder { patience: Duration::from_secs(600), ..ride_request(HERE, THERE) };
+    let mut request = RideOrder { patience: Duration::from_mins(10), ..ride_request(HERE, THERE) };
     change(&mut request);
     let ride = world.ask(rider, request);
     world.run(4_000);
@@ -46,7 +46,7 @@ fn a_search_names_the_fare_with_which_it_would_have_a_car() {
     world.driver(NEAR);
     let thrifty = search(&mut world, |request| request.max_fare = Some(usd(100)));
     let Some(WaitsFor::CarTooDear { sum, time_ms }) = reason(&world, thrifty) else { panic!("no dear car") };
-    assert!(time_ms <= Duration::from_secs(300), "{time_ms:?}");
+    assert!(time_ms <= Duration::from_mins(5), "{time_ms:?}");
     let (rider, ride) = search(&mut world, |request| request.max_fare = Some(sum));
     assert_eq!(world.view(rider, ride).fare, Some((sum.amount, sum.currency)));
 }
@@ -55,7 +55,7 @@ fn a_search_names_the_fare_with_which_it_would_have_a_car() {
 fn a_search_names_the_drive_with_which_it_would_have_a_car() {
     let mut world = World::of(3);
     world.driver(&off(1_200.0, 0.0));
-    let hurried = search(&mut world, |request| request.pickup_within = Some(Duration::from_secs(120)));
+    let hurried = search(&mut world, |request| request.pickup_within = Some(Duration::from_mins(2)));
     // The car's next offer brings it into the rider's book.
     world.run(50_000);
     let Some(WaitsFor::CarTooFar { time_ms, .. }) = reason(&world, hurried) else { panic!("no far car") };

@@ -92,7 +92,7 @@ impl Region {
 
 fn party_of_two() -> RideOrder {
     RideOrder {
-        patience: Duration::from_secs(1_800),
+        patience: Duration::from_mins(30),
         party: Seats::new(2).unwrap(),
         ..ride_request(&north(0.0), THERE)
     }

@@ -244,7 +244,7 @@ fn one_search_gives_the_times_of_all_routes_to_a_pickup() {
     let corners = [(1.0, 0.0), (2.0, 0.0), (1.0, 1.0)];
     let places: Vec<_> = between.into_iter().chain(corners).map(|(east, north)| at(east, north)).collect();
     for to in places.iter().copied() {
-        let mut approaches = roads.approaches(to, Vehicle::Car, Duration::from_secs(7_200)).unwrap();
+        let mut approaches = roads.approaches(to, Vehicle::Car, Duration::from_hours(2)).unwrap();
         for from in places.iter().copied() {
             assert_eq!(
                 roads.approach(from, &mut approaches),
@@ -252,7 +252,7 @@ fn one_search_gives_the_times_of_all_routes_to_a_pickup() {
             );
         }
     }
-    let mut near = roads.approaches(at(3.5, 0.0), Vehicle::Car, Duration::from_secs(60)).unwrap();
+    let mut near = roads.approaches(at(3.5, 0.0), Vehicle::Car, Duration::from_mins(1)).unwrap();
     assert_eq!(roads.approach(at(0.3, 0.0), &mut near), Err(NoRoute::NoConnection));
 }
 

@@ -43,7 +43,7 @@ fn an_estate_is_reached_and_left_by_its_entrance_in_the_time_of_the_drive() {
         let (roads, outside, house) = (roads(builder), at(2.0, 0.5), at(2.5, 3.0));
         for (from, to) in [(outside, house), (house, outside)] {
             assert_eq!(halves(&roads, from, to, Car), 6, "{rule:?}");
-            let mut approaches = roads.approaches(to, Car, Duration::from_secs(900)).unwrap();
+            let mut approaches = roads.approaches(to, Car, Duration::from_mins(15)).unwrap();
             let time = roads.approach(from, &mut approaches).unwrap();
             assert_eq!(time, roads.drive(from, to, Car).unwrap().time, "{rule:?}");
         }

@@ -186,7 +186,7 @@ pub(crate) fn rider_offer(seq: u64, n: u32) -> RiderOffer {
     RiderOffer {
         seq,
         issued: at(n),
-        ttl: hailmesh_types::Duration::from_secs(60),
+        ttl: hailmesh_types::Duration::from_mins(1),
         cell: cell(8),
         slot: 0,
         live: Some(RiderTerms {

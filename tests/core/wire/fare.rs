@@ -57,9 +57,9 @@ fn a_metered_fare_is_cut_at_the_agreed_one() {
     // 250 + 726 + 451 (15 min 1 s, rounded half up) = 1427, times 1.2 = 1712.
     assert!(complete.items.contains(&FareItem { code: ItemCode::Discount, amount: amount(1_712 - 1_697) }));
     assert_eq!(complete.total, amount(1_757));
-    let short = Figures { dist: 1_000, ride_time: Duration::from_secs(120), wait: Duration::ZERO };
+    let short = Figures { dist: 1_000, ride_time: Duration::from_mins(2), wait: Duration::ZERO };
     let fare = final_fare(&tariff(), &request, &accept, false, short, Amount::ZERO).unwrap();
-    assert_eq!(fare.total, tariff().fare(1_000, Duration::from_secs(120), Duration::ZERO).unwrap().total);
+    assert_eq!(fare.total, tariff().fare(1_000, Duration::from_mins(2), Duration::ZERO).unwrap().total);
 }
 
 #[test]
@@ -84,7 +84,7 @@ fn a_complete_that_does_not_add_up_is_refused() {
     wrong.items[0].amount = amount(1);
     assert_eq!(check(&wrong), Err("P9.4"));
     let mut wrong = complete.clone();
-    wrong.wait = Duration::from_secs(600);
+    wrong.wait = Duration::from_mins(10);
     assert_eq!(check(&wrong), Err("P9.3"));
     // The total is right, but one item is an extra that the parties have not agreed on.
     let mut wrong = complete.clone();
@@ -109,7 +109,7 @@ fn a_ride_for_nothing_still_has_an_item() {
 #[test]
 fn terms_of_an_end() {
     let tariff = tariff();
-    let (soon, later) = (Duration::from_secs(120), Duration::from_secs(121));
+    let (soon, later) = (Duration::from_mins(2), Duration::from_secs(121));
     let fee = |by, phase, since, late| cancel_fee(&tariff, by, phase, since, late).map(Amount::minor);
     assert_eq!(fee(Role::Driver, RideState::Arrived, later, false), Some(0));
     assert_eq!(fee(Role::Rider, RideState::Committed, later, false), Some(0));

@@ -210,7 +210,7 @@ fn proof_of_work_counts_bits_and_lasts_an_hour() {
     let pow = pow_search(network(), &signer, cell, issued, 10, 0, 100_000).expect("one in 1,024");
     assert!(ok(cell, issued, &pow, 10) && ok(cell, issued, &pow, 0));
     assert!(!ok(cell, issued, &pow, 255));
-    let hour = hailmesh_types::Duration::from_secs(3_600);
+    let hour = hailmesh_types::Duration::from_hours(1);
     let changed = [
         ok(cell + 1, issued, &pow, 10),
         ok(cell, issued + hour, &pow, 10),

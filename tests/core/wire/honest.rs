@@ -144,7 +144,7 @@ impl Teller {
         let offer = RiderOffer {
             seq: self.seq,
             issued: at(0),
-            ttl: Duration::from_secs(60),
+            ttl: Duration::from_mins(1),
             cell: cell(8),
             slot: self.rider_chain.slot,
             live: Some(RiderTerms {
@@ -238,7 +238,7 @@ impl Teller {
                     request_id: first.id(),
                     n: 1,
                     fare: amount(1_950),
-                    eta: Duration::from_secs(60),
+                    eta: Duration::from_mins(1),
                     valid: Duration::from_secs(20),
                     ext: Extensions::NONE,
                 },

@@ -376,7 +376,7 @@ fn certificates() {
         ("P16.2", |draft| {
             if let Draft::RiderCert(cert) = draft {
                 cert.role = Role::Driver;
-                cert.until = at(0) + Duration::from_secs(3_600);
+                cert.until = at(0) + Duration::from_hours(1);
             }
         }),
         ("P16.1", |draft| {

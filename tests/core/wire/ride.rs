@@ -142,7 +142,7 @@ pub(crate) fn driver_offer() -> DriverOffer {
     DriverOffer {
         seq: 7,
         issued: at(0),
-        ttl: Duration::from_secs(120),
+        ttl: Duration::from_mins(2),
         cell: cell(9),
         slot: 0,
         live: Some(DriverTerms {
@@ -173,7 +173,7 @@ pub(crate) fn request(driver: u8, offer: &Verified<DriverOffer>) -> Request {
         pickup_cell: cell(9),
         drop_cell: Some(cell(7)),
         dist: 6_200,
-        ride_time: Duration::from_secs(840),
+        ride_time: Duration::from_mins(14),
         party: Seats::ONE,
         class: Class::STANDARD,
         features: Features::NONE,
@@ -280,7 +280,7 @@ pub(crate) fn credential() -> Credential {
         subject: public(DRIVER_IDENTITY),
         roles: Roles::DRIVER,
         from: at(0),
-        until: at(0) + Duration::from_secs(30 * 86_400),
+        until: at(0) + Duration::from_hours(30 * 24),
         classes: vec![Class::STANDARD],
         vehicle_commit: None,
         ext: Extensions::NONE,
@@ -425,7 +425,7 @@ impl Ride {
         hook(Draft::Boarded(&mut boarded));
         let boarded = sign(DRIVER, boarded);
         let figures =
-            Figures { dist: 6_050, ride_time: Duration::from_secs(901), wait: Duration::from_secs(300) };
+            Figures { dist: 6_050, ride_time: Duration::from_secs(901), wait: Duration::from_mins(5) };
         let fare =
             final_fare(&tariff(), request.body(), accept.body(), plan.countered, figures, amount(plan.extra))
                 .unwrap();

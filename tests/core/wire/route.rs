@@ -30,7 +30,7 @@ fn change(edit: impl Fn(&mut Change)) -> RouteNote {
         number: 2,
         after: Progress { route: 1, passed: 3 },
         dist: 9_400,
-        ride_time: Duration::from_secs(1_500),
+        ride_time: Duration::from_mins(25),
         total: amount(2_750),
         places: StatementId::from_bytes([3; 32]),
     };

@@ -231,7 +231,7 @@ fn trust(all: &mut Samples) {
     let revocation = Revocation {
         seq: 2,
         issued: at(0),
-        until: at(0) + Duration::from_secs(35 * 86_400),
+        until: at(0) + Duration::from_hours(35 * 24),
         serials: vec![0, 23, 24, 0xffff_ffff, u64::MAX],
         ext: Extensions::NONE,
     };
@@ -245,7 +245,7 @@ fn trust(all: &mut Samples) {
             mode: CredentialMode::Pseudonymous,
             subject: public(RIDER),
             roles: Roles::BOTH,
-            until: at(0) + Duration::from_secs(48 * 3_600),
+            until: at(0) + Duration::from_hours(48),
             classes: Vec::new(),
             vehicle_commit: Some(Hash::from_bytes([0xc0; 32])),
             ..credential()

@@ -82,7 +82,7 @@ type Slow = Swarm<request_response::Behaviour<Stalling>>;
 /// Opens streams and leaves them as they are.
 async fn stall(addr: Multiaddr, peer: PeerId) -> Slow {
     let config = request_response::Config::default()
-        .with_request_timeout(Duration::from_secs(120))
+        .with_request_timeout(Duration::from_mins(2))
         .with_max_concurrent_streams(1_000);
     let mut swarm = raw::connected(raw::exchange(Stalling, config), addr).await;
     let frame = pad(&Frame::new(FrameContent::None).encode()).unwrap();

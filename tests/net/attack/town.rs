@@ -31,7 +31,7 @@ const RIDERS: usize = 2;
 const FIRST_ATTACKER_NUMBER: u32 = 100;
 /// Within this time every attack must have taken place and have been found out. Drivers refuse the address
 /// for some seconds after each attack that has held them (P20.2).
-const ATTACK_TIMEOUT: Duration = Duration::from_secs(180);
+const ATTACK_TIMEOUT: Duration = Duration::from_mins(3);
 /// When two more come to town: offers of the beginning are old by then.
 const NEWCOMER_DELAY: Duration = Duration::from_secs(12);
 /// When they come though more than one attack waits for somebody to listen, which may get
@@ -249,7 +249,7 @@ pub(crate) fn setup(mut seed: [u8; 32], number: u32) -> Setup {
 
 /// Requests a ride that no car can serve.
 async fn ask_in_vain(checker: &TownChecker, rider: &Person) {
-    let patience = hailmesh_types::Duration::from_secs(600);
+    let patience = hailmesh_types::Duration::from_mins(10);
     let request = RideOrder { features: Features::RAMP, patience, ..ride_request() };
     if let Err(error) = rider.node.execute(request).await {
         checker.wrong(format!("a rider cannot ask: {error}"));

@@ -31,7 +31,7 @@ async fn the_only_car_comes_from_far_away_and_from_two_other_relays() {
     town.until_at_home(&rider.node.net(), here).await;
     let order = RideOrder {
         patience: ride_request().patience,
-        pickup_within: Some(Duration::from_secs(3_600)),
+        pickup_within: Some(Duration::from_hours(1)),
         ..RideOrder::new(here.centre(), None)
     };
     Ride::agreed(&driver, &rider, rider.request_as(order).await).await;
@@ -54,7 +54,7 @@ async fn a_revocation_from_one_relay_reaches_the_phones_of_all_and_a_phone_that_
 
     let network = NETWORK.parse().unwrap();
     let issued = riders[0].node.now().await.unwrap();
-    let until = issued + Duration::from_secs(3_600);
+    let until = issued + Duration::from_hours(1);
     let body = Revocation { seq: 1, issued, until, serials: vec![1], ext: Extensions::NONE };
     let data = Verified::sign(issuer.signing_key(), NetworkId::of(&network), body).bytes().to_vec();
     let first = town.relays[0].as_ref().unwrap();

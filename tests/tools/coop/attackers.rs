@@ -69,7 +69,7 @@ fn offer_with(
         subject: public(THIEF_KEY + 1),
         role: Role::Driver,
         from: now,
-        until: now + Duration::from_secs(3_600),
+        until: now + Duration::from_hours(1),
         cred_id: Some(Signed::<Credential>::decode(credential).unwrap().id()),
         replaces: None,
         ext: Extensions::NONE,

@@ -111,7 +111,7 @@ fn a_member_near_the_pickup_is_free_until_shortly_before_and_so_is_the_cancellat
     let ride = town.cluster.rides(desk)[0].ride;
     let now = town.cluster.time(desk);
     let details = town.cluster.hosts[desk].market.as_ref().unwrap().ride(ride, now).unwrap().details;
-    assert!(details.cancel_free_until.unwrap() > pickup_at - Duration::from_secs(300), "{details:?}");
+    assert!(details.cancel_free_until.unwrap() > pickup_at - Duration::from_mins(5), "{details:?}");
     let report = settle(&mut town);
     assert_eq!((report.street.served, report.on_time), (1, 1));
 }
@@ -247,7 +247,7 @@ fn a_stranger_cannot_pass_for_the_desk() {
         ride,
         issuer: SecretSeed([66; 32]),
         code: Private(0),
-        estimate: (9_000, Duration::from_secs(1_200)),
+        estimate: (9_000, Duration::from_mins(20)),
         fare_max: Amount::MAX,
         pickup_at,
         member: Some(town.cluster.identity(car)),

@@ -31,7 +31,7 @@ fn book(desk: &mut Desk, number: u32, minutes: u32, source: Source) -> Result<()
         &(&hailmesh_sim_tools::day::profile()).into(),
         &order,
         NOW,
-        (8_000, Duration::from_secs(1_200)),
+        (8_000, Duration::from_mins(20)),
     )
     .unwrap();
     desk.book(NOW, &BookingQuestion::new(secret(number), order), quote, source)
@@ -112,7 +112,7 @@ fn neither_the_node_nor_the_desk_takes_promises_that_overlap() {
 #[test]
 fn neither_the_node_nor_the_desk_takes_a_promise_after_the_end_of_the_papers() {
     let (mut desk, _) = desk();
-    let member = with_papers_until(10, NOW + Duration::from_secs(200 * 60));
+    let member = with_papers_until(10, NOW + Duration::from_mins(200));
     let open = desk.answer(NOW, &member, &question(10, &Schedule::default())).open;
     let car = profile(AcceptMode::Ask);
     let refusals =

@@ -84,7 +84,7 @@ impl Town {
             card: MemberCard { name: Text::new("Driver One").unwrap(), photo: None },
             vehicle: Vehicle { class: car.class, plate, model, colour },
             salt: [9; 32],
-            papers_end: now + Duration::from_secs(30 * 86_400),
+            papers_end: now + Duration::from_hours(30 * 24),
         };
         self.issuer(issuer).pass(now, &grant).unwrap()
     }

@@ -13,11 +13,11 @@ use crate::error::Error;
 use crate::storage::Document;
 
 /// The pause between two syncs.
-const SYNC_INTERVAL: Duration = Duration::from_secs(300);
+const SYNC_INTERVAL: Duration = Duration::from_mins(5);
 /// The least pause between syncs while an application waits for a clerk, and after a failure. Each sync lengthens it.
 const RETRY_DELAY_MIN: Duration = Duration::from_secs(2);
 const APPLICATION_POLL_INTERVAL_MAX: Duration = Duration::from_secs(15);
-const RETRY_DELAY_MAX: Duration = Duration::from_secs(60);
+const RETRY_DELAY_MAX: Duration = Duration::from_mins(1);
 /// How often the node is asked for new revocations.
 const REVOCATION_POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// How long a user waits for a sync, which goes on without the user.

@@ -19,7 +19,7 @@ use crate::error::{AccountRefusal, Error};
 const WAITING_COMPLAINTS_MAX: usize = 32;
 const COMPLAINTS_MAX: usize = 256;
 /// For so long after its start a ride's account can change.
-const SETTLING_TIME: Duration = Duration::from_secs(8 * 24 * 3_600);
+const SETTLING_TIME: Duration = Duration::from_hours(8 * 24);
 
 /// What has become of a complaint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

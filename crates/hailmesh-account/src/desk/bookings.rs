@@ -24,7 +24,7 @@ const OPEN_BOOKINGS_MAX: usize = 20;
 /// Maximum number of bookings in all. The oldest that has ended is removed.
 const BOOKINGS_MAX: usize = 100;
 /// How often contact details are checked against the node's retention.
-const EXPIRY_INTERVAL: Duration = Duration::from_secs(3_600);
+const EXPIRY_INTERVAL: Duration = Duration::from_hours(1);
 
 impl DeskClient {
     /// Open bookings by their time, and then ended ones, the newest first.

@@ -11,14 +11,14 @@ use serde::{Deserialize, Serialize};
 use super::notice::BookingNotice;
 
 /// So long after its time, a booking whose end is not known is asked about only seldom.
-const OVERDUE_TIME: Duration = Duration::from_secs(3 * 3_600);
+const OVERDUE_TIME: Duration = Duration::from_hours(3);
 /// Maximum time after its pickup for which a rider asks about an ended booking that can still be corrected.
-const SETTLING_TIME_MAX: Duration = Duration::from_secs(7 * 24 * 3_600);
+const SETTLING_TIME_MAX: Duration = Duration::from_hours(7 * 24);
 /// A shorter silence of the desk is no reason for a warning.
 const SILENCE_MIN: Duration = Duration::from_secs(30);
 
 /// By so long before the pickup, a desk whose clock is right has a confirmed car or is searching.
-const DISPATCH_LEAD_TIME: Duration = Duration::from_secs(600);
+const DISPATCH_LEAD_TIME: Duration = Duration::from_mins(10);
 
 /// Maximum number of rides of one booking. The desk replaces a car three times.
 const RIDES_MAX: usize = 8;

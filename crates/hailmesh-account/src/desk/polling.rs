@@ -15,7 +15,7 @@ const URGENT_INTERVAL: Duration = Duration::from_secs(3);
 /// The same, unwatched, once the desk has been silent for [`IDLE_INTERVAL`].
 const RETRY_INTERVAL: Duration = Duration::from_secs(15);
 /// The pause at other times.
-const IDLE_INTERVAL: Duration = Duration::from_secs(120);
+const IDLE_INTERVAL: Duration = Duration::from_mins(2);
 /// How long a user counts as watching after a look.
 const WATCH_TIME: Duration = Duration::from_secs(30);
 /// How long a user waits for a question, which goes on without the user.

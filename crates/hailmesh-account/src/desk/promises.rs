@@ -19,7 +19,7 @@ use crate::error::Error;
 /// Maximum number of open bookings that are remembered, so that the member can promise one.
 const LISTED_MAX: usize = 400;
 /// So long before the hail, a member who is offline is told to go online.
-const ONLINE_LEAD_TIME: Duration = Duration::from_secs(300);
+const ONLINE_LEAD_TIME: Duration = Duration::from_mins(5);
 
 pub(super) fn is_urgent(own: &OwnPromise, now: Timestamp) -> bool {
     own.state == PromiseState::Pending

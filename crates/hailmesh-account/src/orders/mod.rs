@@ -41,12 +41,12 @@ use crate::error::Error;
 use crate::storage::Storage;
 
 /// For how long an order looks for cars, unless its caller says otherwise.
-pub const DEADLINE_DEFAULT: Duration = Duration::from_secs(1_800);
+pub const DEADLINE_DEFAULT: Duration = Duration::from_mins(30);
 /// The fields in which a repeated order may differ, since they decide no fare. The two times count from the call, so a
 /// careful client lowers them at each retry.
 const FIELDS_BESIDE_TERMS: [&str; 3] = ["deadline_ms", "note", "pickup_within_ms"];
 const DEADLINE_MIN: Duration = Duration::from_secs(1);
-const DEADLINE_MAX: Duration = Duration::from_secs(7_200);
+const DEADLINE_MAX: Duration = Duration::from_hours(2);
 /// Maximum number of open orders.
 const ORDERS_MAX: usize = 200;
 const KEY_BYTES_MAX: usize = 128;

@@ -11,7 +11,7 @@ use super::store::OrderStore;
 use crate::error::Error;
 
 /// The idempotency key of a request expires so long after its ride has ended.
-const REQUEST_KEY_TTL: Duration = Duration::from_secs(24 * 3_600);
+const REQUEST_KEY_TTL: Duration = Duration::from_hours(24);
 
 impl Orders {
     /// The last ride that was begun under a key.

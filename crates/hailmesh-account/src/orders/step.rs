@@ -18,7 +18,7 @@ use super::status::{OrderReason, OrderState};
 /// A no-show ends an order only if the node has shown the arrival for at least this time.
 const ARRIVAL_NOTICE_MIN: Duration = Duration::from_secs(30);
 /// The deadline of a personal order moves in steps of this size, since each is a write.
-const RENEWAL_STEP: Duration = Duration::from_secs(60);
+const RENEWAL_STEP: Duration = Duration::from_mins(1);
 /// Maximum number of former rides, and of lost drivers, that an order remembers.
 const FORMER_CARS_MAX: usize = 64;
 

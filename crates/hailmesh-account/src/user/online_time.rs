@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::storage::Document;
 
 /// How often the node notes that the driver is online.
-pub(crate) const SAMPLE_INTERVAL: Duration = Duration::from_secs(60);
+pub(crate) const SAMPLE_INTERVAL: Duration = Duration::from_mins(1);
 /// Times that are kept; the oldest make room.
 const PERIODS_MAX: usize = 500;
 

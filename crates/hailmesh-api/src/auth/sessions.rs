@@ -20,7 +20,7 @@ const SESSIONS_MAX: usize = 64;
 /// Maximum number of links that wait to be opened.
 const LINKS_MAX: usize = 16;
 /// How long a link may be opened.
-pub(crate) const LINK_LIFETIME: Duration = Duration::from_secs(600);
+pub(crate) const LINK_LIFETIME: Duration = Duration::from_mins(10);
 /// Characters of a code: 128 random bits. Nobody guesses one, so that tries need no limit, with which
 /// any program of this machine could lock the user out.
 const CODE_LEN: usize = 32;

@@ -17,7 +17,7 @@ use utoipa::IntoParams;
 use crate::schemas::{Code, Problem};
 
 /// Longest `?wait`.
-const WAIT_MAX: Duration = Duration::from_secs(120);
+const WAIT_MAX: Duration = Duration::from_mins(2);
 /// Default number of rides on a page.
 const PAGE_RIDES_DEFAULT: usize = 100;
 

@@ -71,7 +71,7 @@ impl TestDesk {
             return (429, json!(Refusal::from(BookingRefusal::Full.message())));
         }
         let quote =
-            Quote::new(&profile.into(), &question.order, now(), (5_000, Duration::from_secs(600))).unwrap();
+            Quote::new(&profile.into(), &question.order, now(), (5_000, Duration::from_mins(10))).unwrap();
         if let Err(refusal) = self.desk.book(now(), question, quote, Source::Clerk) {
             return (422, json!(Refusal::from(refusal)));
         }

@@ -22,7 +22,7 @@ const RIDER_BOOKINGS_MAX: usize = 5_000;
 const ADDRESS_BOOKINGS_MAX: usize = 20;
 /// Maximum number of bookings from one address within so long of a new one. Each sends a car, also if it is a prank.
 const SIMULTANEOUS_BOOKINGS_MAX: usize = 5;
-const SIMULTANEOUS_SPAN: Duration = Duration::from_secs(3_600);
+const SIMULTANEOUS_SPAN: Duration = Duration::from_hours(1);
 /// Cars are scarce from so many open bookings of riders for each car, or so few cars for each simultaneous booking.
 const SCARCE_BOOKINGS_PER_CAR: usize = 2;
 const SCARCE_CARS_PER_BOOKING: usize = 2;

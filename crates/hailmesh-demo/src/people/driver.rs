@@ -39,7 +39,7 @@ const CODE_QUESTION_DELAY: Duration = Duration::from_secs(2);
 const CODE_TIMEOUT: Duration = Duration::from_secs(30);
 const CODE_DIGITS: usize = 6;
 /// How long a driver waits for a person to sign the bill.
-const SIGNATURE_TIMEOUT: Duration = Duration::from_secs(120);
+const SIGNATURE_TIMEOUT: Duration = Duration::from_mins(2);
 
 pub(super) struct SimulatedDriver {
     stage: Arc<SharedState>,

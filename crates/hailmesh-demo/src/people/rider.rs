@@ -42,7 +42,7 @@ const GUEST_CALL_PAUSE: Duration = Duration::from_secs(6);
 /// Maximum number of offers that a rider reads, which is that of a search.
 const OFFERS_MAX: usize = 500;
 /// How long a rider waits for its car, and for the bill, where the driver may be a person.
-const DRIVER_TIMEOUT: Duration = Duration::from_secs(900);
+const DRIVER_TIMEOUT: Duration = Duration::from_mins(15);
 
 /// What the riders share.
 #[derive(Debug)]

@@ -19,7 +19,7 @@ use hailmesh_wire::{
 };
 
 /// How long a fault may stay unnoticed.
-const SEARCH_TIMEOUT: Duration = Duration::from_secs(60);
+const SEARCH_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// What the fault looked like, and after how many inputs.
 fn finds(what: &str, name: &str, check: &dyn Fn(&[u8]) -> Checked) {
@@ -160,7 +160,7 @@ fn a_gate_that_lets_in_what_it_should_not() {
     });
     finds("the clock is an hour slow", "admission", &|bytes| {
         admission::run_with(bytes, &|gate, book, said| {
-            let then = said.now - hailmesh_types::Duration::from_secs(3_600);
+            let then = said.now - hailmesh_types::Duration::from_hours(1);
             gate.judge(book, then, said.source, &said.topic, &said.heard, &judge)
         })
     });

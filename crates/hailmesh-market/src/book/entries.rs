@@ -18,7 +18,7 @@ use crate::tables::rates::Bucket;
 /// With fewer authors than this, the table is not searched for expired ones.
 const SWEEP_MIN: usize = 1_024;
 /// Time after which it is searched in any case.
-const SWEEP_PERIOD: Duration = Duration::from_secs(60);
+const SWEEP_PERIOD: Duration = Duration::from_mins(1);
 /// Least time between two searches.
 const SWEEP_PAUSE: Duration = Duration::from_secs(1);
 /// Least number of rows by which the table grows.

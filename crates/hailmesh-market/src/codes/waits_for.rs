@@ -43,6 +43,6 @@ messages! {
 impl WaitsFor {
     /// The time as an argument, so that it seldom changes.
     pub(crate) fn rounded(time: Duration) -> Duration {
-        Duration::from_secs(60).saturating_mul(minutes(time).max(1))
+        Duration::from_mins(1).saturating_mul(minutes(time).max(1))
     }
 }

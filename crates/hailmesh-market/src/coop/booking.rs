@@ -9,7 +9,7 @@ use crate::estimator::Estimator;
 use crate::matching::{TimeExtension, desk_pickup_at};
 
 /// The time for boarding and paying.
-const BOARDING_TIME: Duration = Duration::from_secs(120);
+const BOARDING_TIME: Duration = Duration::from_mins(2);
 
 impl Coop {
     pub(crate) fn set_promised_times(&mut self, times: Vec<PromisedTime>) {

@@ -9,7 +9,7 @@ use crate::book::BookedDriver;
 use crate::context::Context;
 
 /// How long the rider does not ask a driver that has shown another vehicle, and how many such drivers it remembers.
-const MISSTATED_BAN_TIME: Duration = Duration::from_secs(3_600);
+const MISSTATED_BAN_TIME: Duration = Duration::from_hours(1);
 const MISSTATED_MAX: usize = 256;
 
 impl Coop {

@@ -11,8 +11,8 @@ use crate::matching::desk_priced_at;
 use crate::order::RideOrder;
 
 /// How long after the end of a period its offers may still bind (P9.2), and how far a car's clock may be ahead.
-const OFFER_LIFE_MAX: Duration = Duration::from_secs(180);
-const CLOCK_LEAD_MAX: Duration = Duration::from_secs(60);
+const OFFER_LIFE_MAX: Duration = Duration::from_mins(3);
+const CLOCK_LEAD_MAX: Duration = Duration::from_mins(1);
 
 /// The prices of one class of a co-op.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -24,7 +24,7 @@ const SPARE_REQUEST_RATE: Rate = Rate::per_second(20, 400);
 const LAPSES_MAX: usize = 1_024;
 
 /// How long after a rider has shown a credential the driver assumes that riders can get one (P20.1).
-const CREDENTIAL_SEEN_TTL: Duration = Duration::from_secs(24 * 3_600);
+const CREDENTIAL_SEEN_TTL: Duration = Duration::from_hours(24);
 
 /// A hold that has lapsed (P20).
 struct Lapse {

@@ -22,9 +22,9 @@ use crate::update::Update;
 use crate::whereabouts::Whereabouts;
 
 /// Longest ride that a COMPLETE states without figures of the user.
-const RIDE_MAX: Duration = Duration::from_secs(12 * 3_600);
+const RIDE_MAX: Duration = Duration::from_hours(12);
 /// How much longer than planned a ride may take after a declined bill.
-const TRAFFIC_MARGIN: Duration = Duration::from_secs(1_800);
+const TRAFFIC_MARGIN: Duration = Duration::from_mins(30);
 
 /// A bill that is not signed yet.
 pub(crate) struct DraftBill {

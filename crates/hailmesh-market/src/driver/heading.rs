@@ -14,7 +14,7 @@ use crate::timers::Timer;
 use crate::whereabouts::Whereabouts;
 
 /// How long a refused rider should leave the car alone. It is fixed, so that it shows nothing of the heading.
-const HEADING_RETRY: Duration = Duration::from_secs(300);
+const HEADING_RETRY: Duration = Duration::from_mins(5);
 
 impl Driver {
     /// Sets or ends the heading.

@@ -31,11 +31,11 @@ const DELAY_ALLOWANCE: Duration = Duration::from_secs(24);
 /// The maximum delay after such a hold.
 const DELAY_MAX: Duration = Duration::from_secs(24);
 /// For how long the nodes of an address may keep a car that they then leave by themselves, as for a nearer one.
-const CHANGE_ALLOWANCE: Duration = Duration::from_secs(300);
+const CHANGE_ALLOWANCE: Duration = Duration::from_mins(5);
 /// How long a wasted hold counts.
-const ENTRY_TTL: Duration = Duration::from_secs(600);
+const ENTRY_TTL: Duration = Duration::from_mins(10);
 /// Maximum time in the car that counts: it pays for 10 min.
-const RIDDEN_MAX: Duration = Duration::from_secs(3_600);
+const RIDDEN_MAX: Duration = Duration::from_hours(1);
 /// Maximum number of wasted holds, and of addresses with rides, that are remembered.
 const ENTRIES_MAX: usize = 1_024;
 /// Maximum number of riders at one address that leave a ride and answer only for themselves.

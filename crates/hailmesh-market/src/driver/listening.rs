@@ -17,16 +17,16 @@ use crate::topics::Width;
 
 /// Shortest useful absence from topics: after a node has left a topic, its peers do not take it back
 /// into the mesh for a minute (P13.2).
-const ABSENCE_MIN: Duration = Duration::from_secs(60);
+const ABSENCE_MIN: Duration = Duration::from_mins(1);
 /// How long a free driver among many does not listen to the others, and by how much that
 /// varies.
-const CROWD_PAUSE: Duration = Duration::from_secs(180);
-const CROWD_PAUSE_JITTER: Duration = Duration::from_secs(60);
+const CROWD_PAUSE: Duration = Duration::from_mins(3);
+const CROWD_PAUSE_JITTER: Duration = Duration::from_mins(1);
 /// How long a free driver listens before it counts the other cars.
 const COUNT_DELAY: Duration = Duration::from_secs(15);
 /// Prices are compared for a ride of this length, in metres and time.
 const SAMPLE_RIDE_M: u32 = 5_000;
-const SAMPLE_RIDE_TIME: Duration = Duration::from_secs(900);
+const SAMPLE_RIDE_TIME: Duration = Duration::from_mins(15);
 
 impl Driver {
     /// Joins and leaves topics by place and situation (P13.2).

@@ -35,7 +35,7 @@ const BACKGROUND_TTL: Duration = Duration::from_secs(30);
 const BACKGROUND_REFRESH: Duration = Duration::from_secs(13);
 const PERIOD_CHANGE_JITTER: Duration = Duration::from_secs(1);
 /// After a longer break a new shift begins (P14.9).
-const BREAK_MAX: Duration = Duration::from_secs(3_600);
+const BREAK_MAX: Duration = Duration::from_hours(1);
 
 /// What the driver has offered under its present shift key.
 #[derive(Default)]

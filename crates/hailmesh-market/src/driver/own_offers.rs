@@ -92,7 +92,7 @@ mod tests {
 
     use super::*;
 
-    const TTL: Duration = Duration::from_secs(120);
+    const TTL: Duration = Duration::from_mins(2);
 
     fn start() -> Timestamp {
         Timestamp::from_millis(1_700_000_000_000).unwrap()

@@ -9,7 +9,7 @@ use crate::journal::RideId;
 use crate::ride::{Agreement, OffersMut, RidesView};
 
 /// How long a driver who decides by hand gets no request after a wrong passenger, unless it offers rides again.
-const LET_OUT_TIME_MAX: Duration = Duration::from_secs(1_800);
+const LET_OUT_TIME_MAX: Duration = Duration::from_mins(30);
 
 /// What a driver does next for a ride. The steps are in the order of a plan.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

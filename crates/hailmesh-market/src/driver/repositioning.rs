@@ -13,18 +13,18 @@ use crate::ride::RidesView;
 use crate::view::Repositioning;
 
 /// How long a car has been free before it is sent elsewhere.
-const IDLE_TIME_MIN: Duration = Duration::from_secs(60);
+const IDLE_TIME_MIN: Duration = Duration::from_mins(1);
 /// Fewest waiting riders that count as a shortage. The shortage lasts while half as many wait.
 const SHORTAGE_RIDERS_MIN: usize = 100;
 /// How many of the nearest riders the advice leads past: they are only the edge of the shortage.
 const EDGE_RIDERS: usize = 32;
 /// Riders within this drive ask the car where it stands. If more than a few do not, their offers are fake.
-const ASKING_DRIVE_MAX: Duration = Duration::from_secs(240);
+const ASKING_DRIVE_MAX: Duration = Duration::from_mins(4);
 const SILENT_RIDERS_MAX: usize = 3;
 /// Shortest advised drive. If the whole edge of a shortage were nearer, one of its riders would have asked the car.
-const GOAL_DRIVE_MIN: Duration = Duration::from_secs(480);
+const GOAL_DRIVE_MIN: Duration = Duration::from_mins(8);
 /// Least time between two pieces of advice, which bounds what fake demand can cost a driver.
-const ADVICE_INTERVAL_MIN: Duration = Duration::from_secs(3_600);
+const ADVICE_INTERVAL_MIN: Duration = Duration::from_hours(1);
 
 impl Driver {
     /// Chooses where this free car is to go, if there is a shortage that does not reach it.

@@ -22,7 +22,7 @@ use crate::signing::Signing;
 use crate::timers::Timer;
 
 /// How much later than the estimate a pickup may be: half of it, and at least this.
-const PICKUP_SLACK: Duration = Duration::from_secs(180);
+const PICKUP_SLACK: Duration = Duration::from_mins(3);
 
 /// Whether an issuer may stand behind the rider. Without issuers, no certificate replaces the
 /// work (P20.1).

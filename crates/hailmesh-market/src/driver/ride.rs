@@ -27,7 +27,7 @@ const ETA_ERROR_MAX_MS: u32 = 20_000;
 /// A moving car has a new fix within this time.
 const FIX_INTERVAL_MAX: Duration = Duration::from_secs(30);
 /// How often a next rider hears EN_ROUTE at least. A countdown stops after three minutes without one (P8.10).
-const ETA_REFRESH_INTERVAL: Duration = Duration::from_secs(120);
+const ETA_REFRESH_INTERVAL: Duration = Duration::from_mins(2);
 
 impl Driver {
     /// P8.2: on the way. Without a time, the node tells its own estimate as soon as it has one.

@@ -19,18 +19,18 @@ use crate::timers::Timer;
 use crate::update::Update;
 
 /// Life of a shift key, at most 12 h (P17.4).
-const SHIFT_LIFE: Duration = Duration::from_secs(12 * 3_600);
+const SHIFT_LIFE: Duration = Duration::from_hours(12);
 /// How long before its end a shift key is replaced, if the lane is free.
-const ROTATION_LEAD_TIME: Duration = Duration::from_secs(1_800);
+const ROTATION_LEAD_TIME: Duration = Duration::from_mins(30);
 /// How long a replaced key outlasts the notes of its rides. Erasure is final, and a clock may show the wrong day.
-const ERASURE_DELAY: Duration = Duration::from_secs(24 * 3_600);
+const ERASURE_DELAY: Duration = Duration::from_hours(24);
 /// The most by which a certificate's serial exceeds the one before it.
 const SERIAL_STEP_MAX: u64 = 1 << 40;
 /// When to try again while the lane is bound.
-const ROTATION_RETRY_DELAY: Duration = Duration::from_secs(60);
+const ROTATION_RETRY_DELAY: Duration = Duration::from_mins(1);
 /// The driver waits for a certificate that begins at most this much later, because clocks are never
 /// exact.
-const CLOCK_SKEW_MAX: Duration = Duration::from_secs(60);
+const CLOCK_SKEW_MAX: Duration = Duration::from_mins(1);
 
 /// When the shift keys of a journal were certified: no two windows may overlap (E7).
 #[derive(Default)]

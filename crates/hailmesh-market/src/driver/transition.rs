@@ -23,9 +23,9 @@ use crate::signing::Signing;
 use crate::timers::Timer;
 
 /// The user is told that its node refuses an address if the refusal lasts at least this long.
-const REFUSAL_NOTICE_MIN: Duration = Duration::from_secs(60);
+const REFUSAL_NOTICE_MIN: Duration = Duration::from_mins(1);
 /// How much of the time with another passenger on board counts against a rider who leaves the car.
-const COUNTED_OCCUPIED_TIME_MAX: Duration = Duration::from_secs(120);
+const COUNTED_OCCUPIED_TIME_MAX: Duration = Duration::from_mins(2);
 
 impl Driver {
     /// Applies an event to the lane of `key` and does what it asks for.

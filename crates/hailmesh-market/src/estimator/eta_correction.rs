@@ -12,7 +12,7 @@ const FACTOR_RANGE: (f64, f64) = (0.2, 2.0);
 /// A ride that takes another multiple of its estimate was no plain drive. A map's speeds are those of a slow town.
 const PLAIN_DRIVE_FACTORS: RangeInclusive<f64> = 0.125..=4.0;
 /// Shorter rides are mostly boarding.
-const RIDE_TIME_MIN: Duration = Duration::from_secs(120);
+const RIDE_TIME_MIN: Duration = Duration::from_mins(2);
 /// The map counts as much as the shortest ride, because towns differ more than the rides of one town do.
 const MAP_WEIGHT_S: f64 = RIDE_TIME_MIN.as_millis() as f64 / 1_000.0;
 /// Another driver's pace counts as much as so many seconds of riding.
@@ -115,7 +115,7 @@ fn scaled(time: Duration, factor: f64) -> Duration {
 mod tests {
     use super::*;
 
-    const RIDE_TIME: Duration = Duration::from_secs(600);
+    const RIDE_TIME: Duration = Duration::from_mins(10);
 
     fn at(hour: u64) -> Timestamp {
         Timestamp::from_millis((500_016 + hour) * 3_600_000).unwrap()
@@ -124,14 +124,14 @@ mod tests {
     #[test]
     fn a_slow_hour_counts_most_for_itself_and_at_most_twice() {
         let mut correction = EtaCorrection::default();
-        (0..3).for_each(|_| correction.learn(at(23), RIDE_TIME, Duration::from_secs(900)));
+        (0..3).for_each(|_| correction.learn(at(23), RIDE_TIME, Duration::from_mins(15)));
         let times =
             [23, 24, 12].map(|hour| correction.correct(&TownEtaCorrection::default(), at(hour), RIDE_TIME));
         assert!(times[0] > times[1] && times[1] > times[2] && times[2] > RIDE_TIME, "{times:?}");
         (0..100).for_each(|_| correction.learn(at(23), RIDE_TIME, Duration::from_secs(1_700)));
         assert_eq!(
             correction.correct(&TownEtaCorrection::default(), at(47), RIDE_TIME),
-            Duration::from_secs(1_200)
+            Duration::from_mins(20)
         );
     }
 
@@ -139,7 +139,7 @@ mod tests {
     fn a_trial_or_a_forgotten_ride_teaches_nothing() {
         let mut correction = EtaCorrection::default();
         correction.learn(at(8), RIDE_TIME, Duration::from_secs(5));
-        correction.learn(at(8), RIDE_TIME, Duration::from_secs(7_200));
+        correction.learn(at(8), RIDE_TIME, Duration::from_hours(2));
         correction.learn(at(8), Duration::from_secs(30), Duration::from_secs(80));
         assert_eq!(correction.correct(&TownEtaCorrection::default(), at(8), RIDE_TIME), RIDE_TIME);
     }

@@ -23,16 +23,16 @@ use eta_correction::{EtaCorrection, TownEtaCorrection};
 /// apart by road, but such a car is most likely in the pickup's street.
 pub(crate) const BESIDE_DRIVE_MAX: Duration = Duration::from_secs(20);
 /// The greatest time that a REQUEST can state (P4.5).
-const RIDE_MAX: Duration = Duration::from_secs(12 * 3_600);
+const RIDE_MAX: Duration = Duration::from_hours(12);
 /// The time at a stop that the fare includes.
-pub(crate) const STOP_TIME: Duration = Duration::from_secs(180);
+pub(crate) const STOP_TIME: Duration = Duration::from_mins(3);
 /// The time between the boarding code and the bill in which a car stands. A drive to a pickup has none of it.
 const STANDING_TIME: Duration = Duration::from_secs(30);
 /// How far a stated distance may be below the great circle, for rounding, metres.
 const ROUNDING_M: f64 = 10.0;
 
 /// A car publishes its own cell if the drive to it and back takes at most this long.
-const OWN_CELL_ROUND_TRIP_MAX: Duration = Duration::from_secs(240);
+const OWN_CELL_ROUND_TRIP_MAX: Duration = Duration::from_mins(4);
 
 pub(crate) struct Estimator {
     travel: Arc<dyn TravelTime>,
@@ -117,7 +117,7 @@ impl Estimator {
 
     /// P14.10: how long this node expects a minute of its map to take, unless the map has the town's speeds.
     pub(crate) fn applied_pace(&self, context: &Context) -> Option<Duration> {
-        self.travel.learns().then(|| self.at_pace(Duration::from_secs(60), context))
+        self.travel.learns().then(|| self.at_pace(Duration::from_mins(1), context))
     }
 
     /// The shortest and the longest drive that a car is likely to have, if it shows a cell that hides minutes.

@@ -119,7 +119,7 @@ impl Marketplace {
     /// How many times as long as by its map this node expects a drive to take (P14.10).
     #[must_use]
     pub fn pace(&self) -> f64 {
-        let by_map = Duration::from_secs(300);
+        let by_map = Duration::from_mins(5);
         f64::from(self.shared.estimator.at_pace(by_map, &self.shared.context).as_millis())
             / f64::from(by_map.as_millis())
     }

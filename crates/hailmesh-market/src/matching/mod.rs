@@ -32,9 +32,9 @@ pub use travel::{DRIVE_MAX, Spot, StraightLine, TravelTime};
 /// Statements give times in steps of 30 s (P14.6).
 pub const ETA_STEP: Duration = Duration::from_secs(30);
 /// A car offers its next ride at most this long before its drop-off (P34.4).
-pub const NEXT_RIDE_LEAD_MAX: Duration = Duration::from_secs(600);
+pub const NEXT_RIDE_LEAD_MAX: Duration = Duration::from_mins(10);
 /// A published time of drop-off is rounded up to this step, so the car may be empty that much sooner.
-pub(crate) const DROP_OFF_STEP: Duration = Duration::from_secs(60);
+pub(crate) const DROP_OFF_STEP: Duration = Duration::from_mins(1);
 /// Nodes tell each other drives in these steps, because they follow from exact places (P5.17, P5.20).
 pub(crate) const TOLD_DRIVE_STEP: Duration = Duration::from_secs(10);
 /// The greatest length that a REQUEST can state (P4.5).
@@ -75,8 +75,8 @@ mod tests {
         assert_eq!(eta_over(0.0, 20), Duration::ZERO);
         assert_eq!(eta_over(1.0, 20), Duration::from_secs(30));
         // 1 km is 1.3 km of road, 234 s at 20 km/h.
-        assert_eq!(eta_over(1_000.0, 20), Duration::from_secs(240));
-        assert_eq!(eta_over(2e7, 20), Duration::from_secs(7_200));
+        assert_eq!(eta_over(1_000.0, 20), Duration::from_mins(4));
+        assert_eq!(eta_over(2e7, 20), Duration::from_hours(2));
         assert_eq!(rounded_up(Duration::from_secs(30)), Duration::from_secs(30));
     }
 }

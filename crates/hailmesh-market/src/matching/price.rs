@@ -200,7 +200,7 @@ mod tests {
     #[test]
     fn one_absurd_fare_says_nothing_of_the_others() {
         let rate = GoingRate::of(vec![40_000_000_000, 900_000]);
-        let ride_time = Duration::from_secs(600);
+        let ride_time = Duration::from_mins(10);
         assert!(rate.is_dear(2_100_001, ride_time) && !rate.is_dear(2_100_000, ride_time), "usual");
         let higher = GoingRate::of(vec![2_000_000]);
         assert!(higher.is_dear(3_000_001, ride_time) && !higher.is_dear(3_000_000, ride_time));

@@ -13,7 +13,7 @@ const HALF_WEIGHT_WAIT: Duration = Duration::from_secs(150);
 const BASE_DRIVE: Duration = Duration::from_secs(30);
 /// A driver believes a weighted drive down to this part of its own estimate, less what a cell hides.
 const CREDIBLE_DIVISOR: u32 = 3;
-const PICKUP_CELL_DRIVE: Duration = Duration::from_secs(120);
+const PICKUP_CELL_DRIVE: Duration = Duration::from_mins(2);
 /// A turn is the geometric mean of the weighted drive and this time: a second for 100 s, two for 400 s.
 const TURN_SCALE: Duration = Duration::from_millis(10);
 /// What a REQUEST takes over a new connection through a relay.

@@ -5,9 +5,9 @@ use hailmesh_types::{Cell, Class, Duration, GeoPoint, Timestamp};
 /// Roads are longer than great circles: the usual detour factor of a city.
 pub(crate) const DETOUR_FACTOR: f64 = 1.3;
 /// The longest time that a statement can hold (P4.6); longer drives count as this.
-pub const DRIVE_MAX: Duration = Duration::from_secs(7_200);
+pub const DRIVE_MAX: Duration = Duration::from_hours(2);
 /// A driver knows the destination only by its cell: its estimate may be wrong by this.
-const ESTIMATE_TOLERANCE: Duration = Duration::from_secs(300);
+const ESTIMATE_TOLERANCE: Duration = Duration::from_mins(5);
 
 /// An end of a drive, as exactly as the node that asks knows it.
 ///

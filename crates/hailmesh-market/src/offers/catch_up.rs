@@ -27,7 +27,7 @@ const INITIAL_OWN_SIDE_PEERS: usize = 2;
 /// After the first pause it asks the nearest peers until so many have told it something.
 const ANSWERING_PEERS_MIN: usize = 3;
 /// The longest pause between two rounds of questions.
-const PAUSE_MAX: Duration = Duration::from_secs(300);
+const PAUSE_MAX: Duration = Duration::from_mins(5);
 /// No offer from farther away is near: an hour on a motorway, metres.
 const ANSWER_RANGE_M: f64 = 130_000.0;
 /// Further cars of one coarse cell come after all others.

@@ -14,7 +14,7 @@ use crate::signing::{Signer, Signing};
 use crate::timers::TimerKey;
 
 /// The longest `retry` of a REJECT (P4.8), and the extension that holds a longer one (P20.2).
-const RETRY_MAX: Duration = Duration::from_secs(600);
+const RETRY_MAX: Duration = Duration::from_mins(10);
 const LONG_RETRY_EXTENSION: u16 = 0x0050;
 
 /// After which time a REJECT says that it is worth asking again.

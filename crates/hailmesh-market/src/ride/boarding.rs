@@ -13,7 +13,7 @@ use crate::context::Context;
 use crate::journal::SlotRef;
 
 /// How long after a ride should have ended its rider still expects to hear from a silent driver.
-pub const DRIVERS_END_TIMEOUT: Duration = Duration::from_secs(3_600);
+pub const DRIVERS_END_TIMEOUT: Duration = Duration::from_hours(1);
 
 /// Whether the passenger has boarded. The answers are ordered by their certainty.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]

@@ -12,7 +12,7 @@ use crate::journal::{RideId, SecretPurpose, SlotRef};
 use crate::matching::desk_pickup_at;
 
 /// Maximum time between the end of one car and the agreement with the car that replaces it.
-const REPLACEMENT_TIME_MAX: Duration = Duration::from_secs(3_600);
+const REPLACEMENT_TIME_MAX: Duration = Duration::from_hours(1);
 
 /// The car that a rider's present one has replaced.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -19,7 +19,7 @@ use crate::trust::certificates::Level;
 /// How long a rider that has given the secret for a code expects BOARDED, and does not cancel.
 const BOARDED_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long before the booked time a driver plans to be at the pickup.
-const BOOKED_PICKUP_MARGIN: Duration = Duration::from_secs(120);
+const BOOKED_PICKUP_MARGIN: Duration = Duration::from_mins(2);
 
 /// Why a slot ends, as its end statement says it.
 #[derive(Debug, Clone, Copy)]

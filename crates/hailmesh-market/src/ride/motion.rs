@@ -8,7 +8,7 @@ use hailmesh_types::{Duration, GeoPoint, Private, Timestamp};
 use crate::whereabouts::Seen;
 
 /// A car that has stood for so long, or has been overdue, has stalled.
-pub(crate) const STALL_TIMEOUT: Duration = Duration::from_secs(180);
+pub(crate) const STALL_TIMEOUT: Duration = Duration::from_mins(3);
 /// A car has moved when so many fixes in a row are farther than this from its anchor, metres. Single fixes stray as far.
 const MOVE_FIXES: usize = 3;
 const MOVE_M: f64 = 100.0;

@@ -16,7 +16,7 @@ use crate::tables::sorted::SortedMap;
 const ROW_LIFE_MS: u64 = 24 * 3_600_000;
 
 /// The pause of a row that waits at a relay. The other side's node may fetch no mail.
-const POSTED_PAUSE: Duration = Duration::from_secs(900);
+const POSTED_PAUSE: Duration = Duration::from_mins(15);
 
 /// Whether a statement of this kind is still to be delivered when the ride is over.
 pub(crate) const fn outlives_end(kind: Kind) -> bool {
@@ -289,10 +289,10 @@ mod tests {
         }
         // A pause of exactly one day is not beyond it.
         let mut outbox = three();
-        let day = Periods { outbox: Duration::from_secs(24 * 3_600), ..periods };
+        let day = Periods { outbox: Duration::from_hours(24), ..periods };
         outbox.put(slot(9), id(9), Kind::Void, peer(9), Arc::from([9]), at(0), &day);
         outbox.sent(&id(9), None, at(0), &day);
-        assert_eq!(outbox.rows.get(&id(9)).unwrap().next, at(0) + Duration::from_secs(24 * 3_600));
+        assert_eq!(outbox.rows.get(&id(9)).unwrap().next, at(0) + Duration::from_hours(24));
     }
 
     #[test]

@@ -10,11 +10,11 @@ use crate::context::Context;
 use crate::journal::SlotRef;
 
 /// How long after its expected end a ride is overdue.
-const OVERDUE_MARGIN: Duration = Duration::from_secs(120);
+const OVERDUE_MARGIN: Duration = Duration::from_mins(2);
 /// The delay that traffic explains while both nodes answer, beside half of the ride's time.
-const TRAFFIC_DELAY_MAX: Duration = Duration::from_secs(600);
+const TRAFFIC_DELAY_MAX: Duration = Duration::from_mins(10);
 /// Maximum time for which an order or a booking waits for a person to end an overdue ride.
-const OVERDUE_RIDE_MAX: Duration = Duration::from_secs(6 * 3_600);
+const OVERDUE_RIDE_MAX: Duration = Duration::from_hours(6);
 
 impl Agreement {
     /// From when a rider's firm ride should be over, also if its node has missed the boarding.

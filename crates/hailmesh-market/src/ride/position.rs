@@ -30,7 +30,7 @@ const FIRST_POSITION_DELAY: Duration = Duration::from_secs(1);
 /// A car that was farther away than this, metres, and than it can have driven since, is not there.
 const AWAY_M: f64 = 500.0;
 /// A silent car is near the pickup from so long before it is expected.
-const NEAR_DRIVE_MAX: Duration = Duration::from_secs(120);
+const NEAR_DRIVE_MAX: Duration = Duration::from_mins(2);
 /// Within this distance of the pickup the rider sees the car itself, metres.
 pub(super) const IN_SIGHT_M: f64 = 200.0;
 /// The accuracy that is stated, since none is measured, metres.

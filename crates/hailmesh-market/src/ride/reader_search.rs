@@ -19,7 +19,7 @@ use crate::timers::Timer;
 /// Maximum number of cars that one repetition of a row dials.
 const DIALS_MAX: usize = 8;
 /// How long after a ride's end its rider dials no cars. One that has just left a silent car needs its link for the next.
-const DIAL_DELAY: Duration = Duration::from_secs(600);
+const DIAL_DELAY: Duration = Duration::from_mins(10);
 
 impl Agreement {
     /// The alias by which `asker` seeks this ride, while its notes are delivered.

@@ -12,7 +12,7 @@ use crate::matching::desk_pickup_at;
 use crate::whereabouts::Seen;
 
 /// How long a car may stand in sight of the pickup before its driver says so: its passenger may be on the way to it.
-const PICKUP_STOP_MAX: Duration = Duration::from_secs(300);
+const PICKUP_STOP_MAX: Duration = Duration::from_mins(5);
 
 /// How far a car that has yet to come has stalled. Searches, orders, desks and the cancellation fee all go by this.
 #[derive(Debug, Clone, Copy)]

@@ -14,9 +14,9 @@ use crate::update::Update;
 use crate::whereabouts::FASTEST_M_MS;
 
 /// Least time at the pickup before a driver may claim a no-show (P9.6).
-const NO_SHOW_WAIT: Duration = Duration::from_secs(180);
+const NO_SHOW_WAIT: Duration = Duration::from_mins(3);
 /// The longest wait that a bill charges (P9.3).
-const WAIT_MAX: Duration = Duration::from_secs(3_600);
+const WAIT_MAX: Duration = Duration::from_hours(1);
 /// A car that is back within this time has not left: its fixes have strayed. Some trackers report once a minute.
 const STRAY_MAX: Duration = Duration::from_secs(75);
 /// The speed by which a driver's node dates a departure between two fixes, metres a millisecond: 18 km/h.

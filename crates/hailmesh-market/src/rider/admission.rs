@@ -27,7 +27,7 @@ const COARSE_VIEW_MAX: usize = 384;
 const FINE_CARS_MIN: usize = 12;
 
 /// The least by which a car ranks worse while it has a passenger, who may delay it.
-const BUSY_CAR_PENALTY_MIN: Duration = Duration::from_secs(60);
+const BUSY_CAR_PENALTY_MIN: Duration = Duration::from_mins(1);
 /// P34.5: a car with a passenger must still be in time if its wait grows by this part.
 const BUSY_CAR_DELAY_DIVISOR: u32 = 4;
 

@@ -28,9 +28,9 @@ const ASK_INTERVAL_MIN: Duration = Duration::from_secs(1);
 /// The first pause after a person has let a REQUEST expire. Among few cars, that driver may be the only one in time.
 const UNANSWERED_BACKOFF: Duration = Duration::from_secs(5);
 /// Longest pause that a driver can ask for: the life of an offer.
-const AWAY_MAX: Duration = Duration::from_secs(120);
+const AWAY_MAX: Duration = Duration::from_mins(2);
 /// The longest time for which a driver's rule keeps a search away (P32.6).
-const POLICY_BACKOFF_MAX: Duration = Duration::from_secs(600);
+const POLICY_BACKOFF_MAX: Duration = Duration::from_mins(10);
 /// Longest pause that a driver with a full queue asks for: the longest life of a REQUEST (P5.9).
 const QUEUE_RETRY_MAX: Duration = Duration::from_secs(30);
 /// REQUESTs that the rider remembers after their search.

@@ -33,9 +33,9 @@ const WAIT_TOLERANCE: Duration = Duration::from_secs(5);
 const EARLY_END_DIVISOR: u32 = 3;
 /// How much before its time a ride may end without a question: the rider got out early, or the estimate was
 /// too long.
-const EARLY_END_TOLERANCE: Duration = Duration::from_secs(60);
+const EARLY_END_TOLERANCE: Duration = Duration::from_mins(1);
 /// The tolerance for an early end between two nodes on one machine, where a developer tries out short rides.
-const LOOPBACK_EARLY_END_TOLERANCE: Duration = Duration::from_secs(420);
+const LOOPBACK_EARLY_END_TOLERANCE: Duration = Duration::from_mins(7);
 
 impl Agreement {
     /// The gravest reason why the bill needs the user's consent, if any.

@@ -9,9 +9,9 @@ use crate::journal::SecretSeed;
 use crate::signing::Signing;
 
 /// How long the credential of a ride lasts.
-const CREDENTIAL_LIFE: Duration = Duration::from_secs(12 * 3_600);
+const CREDENTIAL_LIFE: Duration = Duration::from_hours(12);
 /// How far the credential of a ride is backdated, in case the clock is set back.
-const CREDENTIAL_LEAD_TIME: Duration = Duration::from_secs(600);
+const CREDENTIAL_LEAD_TIME: Duration = Duration::from_mins(10);
 /// The serial of a ride's credential. No member has it, so no revocation names it.
 const CREDENTIAL_SERIAL: u64 = u64::MAX;
 

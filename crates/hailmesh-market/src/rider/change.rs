@@ -32,7 +32,7 @@ use crate::shared::Shared;
 use crate::trust::certificates::Level;
 
 /// The nearest topics (P13.2) have the cars within this drive.
-const NEAR_TOPICS_DRIVE_MAX: Duration = Duration::from_secs(180);
+const NEAR_TOPICS_DRIVE_MAX: Duration = Duration::from_mins(3);
 
 impl ReplaceableCar {
     /// Whether the cars that could replace this one are beside the rider.

@@ -32,7 +32,7 @@ const PROBE_MARGIN: Duration = Duration::from_millis(750);
 /// How long the first probes wait for the routes with which they describe the pickup.
 const ROUTE_TIMEOUT: Duration = Duration::from_millis(500);
 /// How long an answer is recent. Without a new offer, a car learns the town's pace.
-const ANSWER_TTL: Duration = Duration::from_secs(60);
+const ANSWER_TTL: Duration = Duration::from_mins(1);
 /// The multiple of a cell's shortest drive above which a drive is a detour, which the car may not have to make.
 const DOUBTED_FLOOR_FACTOR: u32 = 3;
 /// How much nearer than its cell a car may be, in margins of the cell, which are half an edge (P14.3).

@@ -18,7 +18,7 @@ use crate::timers::TimerKey;
 /// The time between two empty frames. A circuit closes after 10 s without a frame (P15.10).
 pub(super) const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(8);
 /// How long a price counts as shown.
-const SHOWN_TIME: Duration = Duration::from_secs(60);
+const SHOWN_TIME: Duration = Duration::from_mins(1);
 
 /// The best cars of the last quote.
 pub(super) struct QuotedCars {

@@ -28,18 +28,18 @@ use crate::ride::{Agreement, RidesView};
 /// What the first change has to save; each later one as much more.
 pub(super) const GAIN_MIN: Duration = Duration::from_secs(30);
 /// The part of a standstill that traffic explains.
-const TRAFFIC_STOP_MAX: Duration = Duration::from_secs(120);
+const TRAFFIC_STOP_MAX: Duration = Duration::from_mins(2);
 /// Maximum delay of a car that is not failing, after its latest promised time.
-const DELAY_MAX: Duration = Duration::from_secs(300);
+const DELAY_MAX: Duration = Duration::from_mins(5);
 /// Maximum time for which a car may be overdue.
-const OVERDUE_MAX: Duration = Duration::from_secs(600);
+const OVERDUE_MAX: Duration = Duration::from_mins(10);
 /// Maximum silence of a booked car, from so long before the pickup on. Earlier, its driver may wait with a locked phone.
-const BOOKED_SILENCE_MAX: Duration = Duration::from_secs(240);
-const REPLACEMENT_LEAD_TIME: Duration = Duration::from_secs(480);
+const BOOKED_SILENCE_MAX: Duration = Duration::from_mins(4);
+const REPLACEMENT_LEAD_TIME: Duration = Duration::from_mins(8);
 /// Maximum silence of a car that has arrived. It may be leaving a garage with its passenger.
-const SILENCE_AT_PICKUP_MAX: Duration = Duration::from_secs(660);
+const SILENCE_AT_PICKUP_MAX: Duration = Duration::from_mins(11);
 /// Minimum time online before a car has had time to answer.
-const JUDGING_DELAY: Duration = Duration::from_secs(60);
+const JUDGING_DELAY: Duration = Duration::from_mins(1);
 
 /// How a car that is not at the pickup is getting on.
 #[derive(Clone, Copy)]

@@ -14,7 +14,7 @@ use crate::shared::Shared;
 /// Distance assumed for a ride without a destination, metres: an hour in a city. It only caps the fare.
 const OPEN_RIDE_M: u32 = 20_000;
 /// Time assumed for a ride without a destination.
-const OPEN_RIDE_TIME: Duration = Duration::from_secs(3_600);
+const OPEN_RIDE_TIME: Duration = Duration::from_hours(1);
 
 /// The rider's own estimate of the ride, metres and time (P4.5).
 pub(super) fn estimate_trip(context: &Context, estimator: &Estimator, order: &RideOrder) -> (u32, Duration) {

@@ -17,7 +17,7 @@ use crate::shared::Shared;
 use crate::signing::{Keys, Signer, Signing};
 
 /// Life of a ride key, at most 24 h (P3).
-const RIDE_LIFE: Duration = Duration::from_secs(24 * 3_600);
+const RIDE_LIFE: Duration = Duration::from_hours(24);
 
 impl Rider {
     /// The node starts.
@@ -79,7 +79,7 @@ impl Rider {
     pub(super) fn prepare_ride_key(&mut self, context: &mut Context, signing: &mut Signing, rides: &Rides) {
         self.erase_old_keys(context, signing, rides);
         let now = context.now();
-        if self.spare.as_ref().is_some_and(|(_, until)| *until >= now + Duration::from_secs(3_600)) {
+        if self.spare.as_ref().is_some_and(|(_, until)| *until >= now + Duration::from_hours(1)) {
             return;
         }
         let signer = Arc::new(SigningKey::from_bytes(&context.random()));

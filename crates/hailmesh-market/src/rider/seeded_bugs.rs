@@ -17,7 +17,7 @@ impl Survey {
         }
         if ServiceBug::LateTurn.is_active() && search.other_riders > 0 {
             for car in ranked.iter_mut().filter(|car| !search.was_standing(&car.booked)) {
-                car.due = car.booked.since + Duration::from_secs(180);
+                car.due = car.booked.since + Duration::from_mins(3);
             }
         }
     }

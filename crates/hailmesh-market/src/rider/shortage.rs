@@ -12,7 +12,7 @@ use crate::matching::{DRIVE_MAX, Exclusion, Explain, fare_as_time};
 /// Maximum number of cars, the nearest, among which one is offered to the user.
 const ALTERNATIVES_MAX: usize = 16;
 /// Cars that have offered rides within this time count as busy, and not as unknown.
-const BUSY_CARS_TTL: Duration = Duration::from_secs(1_800);
+const BUSY_CARS_TTL: Duration = Duration::from_mins(30);
 
 /// A car that fits the ride, and is not asked.
 struct Alternative {

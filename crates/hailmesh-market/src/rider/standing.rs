@@ -9,9 +9,9 @@ use hailmesh_types::{Duration, PublicKey, Timestamp};
 use crate::tables::sorted::SortedMap;
 
 /// How long a cancelled ride, or a car that did not come, counts against its driver.
-const CANCELLATION_TTL: Duration = Duration::from_secs(3_600);
+const CANCELLATION_TTL: Duration = Duration::from_hours(1);
 /// The longest pause of a driver that stays silent.
-const PAUSE_MAX: Duration = Duration::from_secs(3_600);
+const PAUSE_MAX: Duration = Duration::from_hours(1);
 /// Maximum number of drivers remembered.
 const KNOWN_MAX: usize = 1_024;
 

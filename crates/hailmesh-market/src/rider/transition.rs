@@ -19,7 +19,7 @@ use crate::shared::Shared;
 
 /// For so long after the latest pickup, a rider whose driver cancels still waits for a car. One that reads of it in the
 /// evening does not.
-const SEARCH_AGAIN_PERIOD: Duration = Duration::from_secs(1_800);
+const SEARCH_AGAIN_PERIOD: Duration = Duration::from_mins(30);
 
 impl Rider {
     /// Applies an event to the chain of a slot and does what it asks for.

@@ -5,7 +5,7 @@ use hailmesh_types::{Cell, Duration, GeoPoint, Private, Timestamp};
 use crate::topics::published_cell::START_RESOLUTION;
 
 /// A search continues the wait of one that has ended within this time and distance.
-const PAUSE_MAX: Duration = Duration::from_secs(60);
+const PAUSE_MAX: Duration = Duration::from_mins(1);
 const DISTANCE_MAX_M: f64 = 100.0;
 /// Maximum number of cells of late cars that are remembered, the latest.
 const LATE_CELLS_MAX: usize = 16;

@@ -63,7 +63,7 @@ impl Need {
         match (self.effort, next_skip) {
             (Effort::Idle, _) => (at + PAUSE_MAX, 0),
             (Effort::AllPages, Some(skip @ ..OFFERS_MAX)) => (at, skip),
-            _ if ServiceBug::RareWideSearch.is_active() => (at + Duration::from_secs(600), 0),
+            _ if ServiceBug::RareWideSearch.is_active() => (at + Duration::from_mins(10), 0),
             _ => (at + PAUSE_PER_PAGE.saturating_mul(pages).min(PAUSE_MAX), 0),
         }
     }

@@ -5,7 +5,7 @@ use hailmesh_types::{Cell, Duration, GeoPoint, Resolution, Timestamp};
 use super::{DriverRule, Request, Surroundings};
 
 /// How long a heading lasts without an arrival.
-const HEADING_TTL: Duration = Duration::from_secs(2 * 3_600);
+const HEADING_TTL: Duration = Duration::from_hours(2);
 /// How much nearer to the goal a ride must end: in metres, and as a share of the way to the pickup and on board.
 const GAIN_MIN_M: f64 = 1_000.0;
 const GAIN_MIN_SHARE: f64 = 0.25;

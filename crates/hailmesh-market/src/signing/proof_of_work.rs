@@ -8,7 +8,7 @@ use crate::input::WorkOrder;
 const PERIOD_MS: u64 = 3_600_000;
 /// Work of the next hour is ordered when an offer goes out so shortly before it: a refresh
 /// comes sooner than that (P13.9).
-const WORK_LEAD_TIME: Duration = Duration::from_secs(180);
+const WORK_LEAD_TIME: Duration = Duration::from_mins(3);
 /// Proofs remembered.
 const KEPT_MAX: usize = 64;
 

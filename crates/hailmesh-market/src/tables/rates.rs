@@ -216,7 +216,7 @@ mod tests {
         assert!(!bucket.take(RATE, start() + Duration::from_millis(9_999)));
         assert!(bucket.take(RATE, start() + Duration::from_secs(10)));
         assert!(!bucket.take(RATE, start() + Duration::from_secs(10)));
-        let rested = start() + Duration::from_secs(60);
+        let rested = start() + Duration::from_mins(1);
         assert!(bucket.is_full(rested));
         assert_eq!((0..9).filter(|_| bucket.take(RATE, rested)).count(), 3);
     }
@@ -227,7 +227,7 @@ mod tests {
         for _ in 0..3 {
             bucket.take(RATE, start());
         }
-        assert!(!bucket.has_token(RATE, start() - Duration::from_secs(3_600)));
+        assert!(!bucket.has_token(RATE, start() - Duration::from_hours(1)));
     }
 
     #[test]
@@ -241,7 +241,7 @@ mod tests {
             assert!(buckets.len() <= 64, "{}", buckets.len());
         }
         assert!(!buckets.take(&u32::MAX, start()), "a flood of other keys must not refill a bucket");
-        buckets.prune(start() + Duration::from_secs(60));
+        buckets.prune(start() + Duration::from_mins(1));
         assert!(buckets.is_empty());
     }
 

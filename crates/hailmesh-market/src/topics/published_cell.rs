@@ -5,7 +5,7 @@
 use hailmesh_types::{Cell, Duration, GeoPoint, Resolution, Timestamp};
 
 /// How long a position may be outside its published cell (P14.3).
-const DWELL_TIME: Duration = Duration::from_secs(60);
+const DWELL_TIME: Duration = Duration::from_mins(1);
 /// Mean radius of the Earth, metres, as in `hailmesh-types`.
 const EARTH_RADIUS_M: f64 = 6_371_008.8;
 
@@ -312,8 +312,8 @@ mod tests {
         // A step back inside forgets the minute.
         assert_eq!(published.update(start() + Duration::from_secs(59), centre), None);
         assert_eq!(published.next_deadline(), None);
-        assert_eq!(published.update(start() + Duration::from_secs(60), point), None);
-        let moved = published.tick(start() + Duration::from_secs(120)).unwrap();
+        assert_eq!(published.update(start() + Duration::from_mins(1), point), None);
+        let moved = published.tick(start() + Duration::from_mins(2)).unwrap();
         assert_eq!(moved, Cell::at(point, Resolution::PICKUP));
         // Far away: at once.
         assert!(published.update(start() + Duration::from_secs(121), place(40.80, -73.9855)).is_some());

@@ -14,9 +14,9 @@ const NEAR_M: f64 = 600.0;
 /// About how far two rings of topics reach, metres.
 pub(crate) const WIDE_RADIUS_M: f64 = 6_000.0;
 /// How long a topic is kept after the ring has moved on (P13.2).
-const LINGER_TIME: Duration = Duration::from_secs(120);
+const LINGER_TIME: Duration = Duration::from_mins(2);
 /// How long a desk stays in a topic that it no longer needs: its next call may come from there.
-const DESK_LINGER_TIME: Duration = Duration::from_secs(3_600);
+const DESK_LINGER_TIME: Duration = Duration::from_hours(1);
 
 /// Topics to join and to leave, each as its resolution-7 cell, in order.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -111,7 +111,7 @@ mod tests {
     #[test]
     fn bans_are_bounded_and_the_weightier_stay() {
         let now = Timestamp::from_millis(1_700_000_000_000).unwrap();
-        let later = now + Duration::from_secs(60);
+        let later = now + Duration::from_mins(1);
         let mut bans = Bans::new(3);
         assert!(bans.ban(now, &key(1), None, true));
         assert!(bans.ban(now, &key(2), Some(later), true));
@@ -134,7 +134,7 @@ mod tests {
     #[test]
     fn bans_lapse_and_never_get_shorter() {
         let now = Timestamp::from_millis(1_700_000_000_000).unwrap();
-        let (soon, later) = (now + Duration::from_secs(1), now + Duration::from_secs(60));
+        let (soon, later) = (now + Duration::from_secs(1), now + Duration::from_mins(1));
         let mut bans = Bans::new(3);
         assert!(bans.ban(now, &key(1), Some(later), true));
         assert!(bans.ban(now, &key(1), Some(soon), false));

@@ -20,7 +20,7 @@ use crate::tables::hashed::{HashKey, Keyed, Register};
 /// ACCEPTs kept, and statements of each other sort (P20).
 const STATEMENTS_MAX: usize = 64;
 /// How long a statement is kept (P20).
-const STATEMENT_TTL: Duration = Duration::from_secs(600);
+const STATEMENT_TTL: Duration = Duration::from_mins(10);
 /// Authors whose last offer is kept to compare its head.
 const HEADS_MAX: usize = 4_096;
 

@@ -16,7 +16,7 @@ use crate::address::{self, TransportKind};
 /// 8,400 bytes over QUIC and next to nothing over TCP.
 const PEERS_MAX: usize = 2;
 /// How long a peer counts that was not found there.
-const FAILED_DIAL_TTL: Duration = Duration::from_secs(60);
+const FAILED_DIAL_TTL: Duration = Duration::from_mins(1);
 /// Maximum number of addresses remembered.
 const ADDRS_MAX: usize = 4_096;
 

@@ -110,7 +110,7 @@ impl Default for DiscoveryConfig {
         Self {
             peers_wanted: 4,
             redial_min: Duration::from_secs(1),
-            redial_max: Duration::from_secs(60),
+            redial_max: Duration::from_mins(1),
             dials: 8,
         }
     }
@@ -175,7 +175,7 @@ impl Default for GossipConfig {
             queue: 1_000,
             publish_expiry: Duration::from_secs(5),
             forward_expiry: Duration::from_secs(3),
-            duplicate_cache: Duration::from_secs(180),
+            duplicate_cache: Duration::from_mins(3),
             messages_per_packet: 500,
             ids_per_packet: 600,
             score: ScoreConfig::default(),
@@ -389,7 +389,7 @@ impl DiscoveryConfig {
         let room = wanted <= limits.connections as usize;
         check("discovery.peers_wanted", wanted, "at most limits.connections", room)?;
         within("discovery.redial_min", self.redial_min, 10, 3_600_000, "10 ms to 1 h")?;
-        let ordered = self.redial_min <= self.redial_max && self.redial_max <= Duration::from_secs(3_600);
+        let ordered = self.redial_min <= self.redial_max && self.redial_max <= Duration::from_hours(1);
         check("discovery.redial_max", Millis(self.redial_max), "discovery.redial_min to 1 h", ordered)?;
         let dials = self.dials > 0 && self.dials <= limits.pending_outbound as usize;
         check("discovery.dials", self.dials, "1 to limits.pending_outbound", dials)

@@ -30,15 +30,15 @@ const FAILURES_MAX: u32 = 8;
 /// Longest pause while no peer is connected.
 const ISOLATED_BACKOFF_MAX: Duration = Duration::from_secs(4);
 /// For how long a peer of another network is not dialled.
-const OTHER_NETWORK_BACKOFF: Duration = Duration::from_secs(600);
+const OTHER_NETWORK_BACKOFF: Duration = Duration::from_mins(10);
 /// Maximum number of stored peers of other networks.
 const OTHER_NETWORK_PEERS_MAX: usize = 1_000;
 /// With more connected peers than this, peers of the local network are not dialled at once.
 const LOCAL_PEERS_MAX: usize = 24;
 /// How long a node with enough peers leaves a bootstrap peer alone that is no relay, and may have had too many.
-const MEMBER_REDIAL_DELAY: Duration = Duration::from_secs(3_600);
+const MEMBER_REDIAL_DELAY: Duration = Duration::from_hours(1);
 /// How often a node fetches the list of a bootstrap relay that it has left.
-const RELAY_VISIT_INTERVAL: Duration = Duration::from_secs(6 * 3_600);
+const RELAY_VISIT_INTERVAL: Duration = Duration::from_hours(6);
 
 /// The pause after a failure. It doubles each time and has a random part, so that the nodes
 /// that lost a bootstrap node do not all return at once.
@@ -459,7 +459,7 @@ impl Discovery {
                 if let DialError::LocalPeerId { .. } = error {
                     // The address is that of this node itself, so it is never dialled
                     // again.
-                    entry.backoff.next = now + Duration::from_secs(365 * 86_400);
+                    entry.backoff.next = now + Duration::from_hours(365 * 24);
                     return None;
                 }
                 if let DialError::Denied { .. } = error {

@@ -17,7 +17,7 @@ use crate::platform::WEB_ONLY;
 /// After so long without a connection the next relay is tried. The dial goes on, and a late success counts.
 const CONNECT_PATIENCE: Duration = Duration::from_secs(5);
 /// For about so long a full or unreachable relay comes after the others.
-const SETBACK_TIME: Duration = Duration::from_secs(300);
+const SETBACK_TIME: Duration = Duration::from_mins(5);
 /// A node that finds all relays full stays so long at one before it asks the next.
 const FULL_RELAY_TIME: Duration = Duration::from_secs(15);
 

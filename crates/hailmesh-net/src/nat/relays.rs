@@ -22,7 +22,7 @@ pub(crate) const CAR_REFUSED_BACKOFF: Duration = Duration::from_secs(3);
 const LOST_BACKOFF: Duration = Duration::from_millis(500);
 
 /// How long a connection that is passed on may last. The two ends then make a new one.
-pub(crate) const CIRCUIT_DURATION_MAX: Duration = Duration::from_secs(3_600);
+pub(crate) const CIRCUIT_DURATION_MAX: Duration = Duration::from_hours(1);
 /// How much a circuit may carry in both directions together, and a bridge in each.
 pub(crate) const CIRCUIT_BYTES_MAX: u64 = 2 << 20;
 
@@ -31,7 +31,7 @@ pub(crate) fn behaviour(local: PeerId, load: &SharedLoad) -> RelayServer {
     let config = relay::Config {
         max_reservations: usize::MAX,
         max_reservations_per_peer: 2,
-        reservation_duration: Duration::from_secs(3_600),
+        reservation_duration: Duration::from_hours(1),
         reservation_rate_limiters: Vec::new(),
         max_circuits: usize::MAX,
         max_circuits_per_peer: usize::MAX,

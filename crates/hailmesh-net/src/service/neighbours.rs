@@ -28,7 +28,7 @@ const ROUND_DIALS_MAX: usize = 16;
 /// A dial counts as a peer for this long. Then another driver of its cell is tried.
 const DIAL_PATIENCE: Duration = Duration::from_secs(3);
 /// A listing is dialled once in this time. One peer causes at most [`ENTRIES_MAX`] dials in it.
-const REDIAL_INTERVAL: Duration = Duration::from_secs(60);
+const REDIAL_INTERVAL: Duration = Duration::from_mins(1);
 
 impl EventLoop {
     /// How many drivers this node wants in each cell in which it knows of one.

@@ -16,7 +16,7 @@ use crate::platform::WEB_ONLY;
 /// How long a relay is kept after its last use. That covers a dial through it.
 const GUEST_TIME: Duration = Duration::from_secs(10);
 /// How long a car keeps a reservation that its offers no longer name: until the last one that does has expired.
-const OLD_OFFER_TIME: Duration = Duration::from_secs(120);
+const OLD_OFFER_TIME: Duration = Duration::from_mins(2);
 
 impl EventLoop {
     /// Chooses the relays anew. The area comes from a topic, so it tells no more than the node has published.

@@ -25,7 +25,7 @@ const PROMPT_ROUND_PEERS_MAX: usize = 40;
 /// Time between lists to one peer that are not urgent. The time grows with the number of peers,
 /// because every ride changes what each peer of its driver would tell all its own peers.
 const ROUTINE_INTERVAL_PER_PEER: Duration = Duration::from_secs(3);
-const ROUTINE_INTERVAL_MAX: Duration = Duration::from_secs(60);
+const ROUTINE_INTERVAL_MAX: Duration = Duration::from_mins(1);
 /// A list waits so many times as long if only its suggestions have changed.
 const SUGGESTIONS_WAIT_FACTOR: u32 = 4;
 /// How long a node waits for the first list of a peer that has dialled it.
@@ -37,7 +37,7 @@ const CONGESTED_SEEK_DELAY: Duration = Duration::from_secs(30);
 /// A rider dials far drivers only after this time, in which a newcomer hears of the near ones.
 const FAR_CARS_DELAY: Duration = Duration::from_secs(2);
 /// A driver is sought until the node has not tried to reach it for this long.
-const SEEK_TTL: Duration = Duration::from_secs(120);
+const SEEK_TTL: Duration = Duration::from_mins(2);
 
 /// The state of the exchange with one peer.
 #[derive(Default)]

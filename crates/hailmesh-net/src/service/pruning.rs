@@ -14,7 +14,7 @@ use super::{EventLoop, Peer};
 use crate::address;
 
 /// How long a connection is kept for the next exchange of a ride, or for the answer of a driver who decides.
-const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
+const IDLE_TIMEOUT: Duration = Duration::from_mins(1);
 /// How long a connection is kept when nothing is open. A car that has answered a probe may yet be asked.
 const SPARE_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a circuit is kept beside a direct connection. An exchange that the other side has just begun on it

@@ -14,7 +14,7 @@ use crate::error::NodeError;
 
 /// How often the node looks for expired contact details; a shorter retention period takes
 /// its place.
-const ERASE_INTERVAL: Duration = Duration::from_secs(3_600);
+const ERASE_INTERVAL: Duration = Duration::from_hours(1);
 
 pub(super) type Reply = oneshot::Sender<Result<usize, NodeError>>;
 

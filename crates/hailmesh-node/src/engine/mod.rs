@@ -62,7 +62,7 @@ pub(crate) const TICK_INTERVAL: Duration = Duration::from_secs(1);
 /// How often the loop checks the clock and updates the metrics on battery.
 pub(crate) const BATTERY_TICK_INTERVAL: Duration = Duration::from_secs(10);
 /// How often the node stores good peers.
-const PEER_SAVE_INTERVAL: Duration = Duration::from_secs(60);
+const PEER_SAVE_INTERVAL: Duration = Duration::from_mins(1);
 /// How soon the node stores good peers after its start, and after the other side of a ride
 /// has connected. The peer has time to send its addresses, and a node that is killed early
 /// still finds its peers again.

@@ -15,7 +15,7 @@ pub const RIDES_MAX: usize = 500;
 /// Maximum number of older rides that a name finds.
 const NAMESAKES_MAX: usize = 20;
 /// For so long after its start a ride has its name to itself.
-const NAME_LIFE: Duration = Duration::from_secs(24 * 3_600);
+const NAME_LIFE: Duration = Duration::from_hours(24);
 
 /// Rides with something about each, and the `before` of the next page.
 type Page<T> = (Vec<(RideView, T)>, Option<RideId>);

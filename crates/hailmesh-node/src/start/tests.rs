@@ -89,7 +89,7 @@ impl Running {
 
     async fn request(&self) -> RideId {
         let request = RideOrder {
-            patience: hailmesh_types::Duration::from_secs(60),
+            patience: hailmesh_types::Duration::from_mins(1),
             ..RideOrder::new(HERE.parse().unwrap(), Some("40.7484,-73.9857".parse().unwrap()))
         };
         match self.node.execute(Action::from(request)).await.unwrap() {

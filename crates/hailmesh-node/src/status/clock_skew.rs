@@ -98,7 +98,7 @@ mod tests {
 
     /// Hears one offer of each author, made so many seconds ago by its clock.
     fn heard(ages_s: &[i64]) -> (ClockSkew, Timestamp) {
-        let (mut skew, now) = (ClockSkew::default(), Timestamp::MIN + Duration::from_secs(86_400));
+        let (mut skew, now) = (ClockSkew::default(), Timestamp::MIN + Duration::from_hours(24));
         for (n, age) in ages_s.iter().enumerate() {
             let issued = i64::try_from(now.as_millis()).unwrap() - 1_000 * age;
             let issued = Timestamp::from_millis(u64::try_from(issued).unwrap()).unwrap();
@@ -127,11 +127,11 @@ mod tests {
         let key = PeerKey::from_bytes([0; 32]);
         for (waited, again) in [(48_u32, 41_u32), (35, 40)] {
             assert_eq!((busy.apart(now), wrong.apart(now)), (None, None));
-            let later = now + Duration::from_secs(60);
+            let later = now + Duration::from_mins(1);
             busy.hear(later + Duration::from_secs(waited), key, later);
             wrong.hear(later + Duration::from_secs(again), key, later);
         }
-        let now = now + Duration::from_secs(120);
+        let now = now + Duration::from_mins(2);
         assert_eq!(busy.apart(now), None);
         assert_eq!(wrong.apart(now), Some(ClockOffset { ahead_ms: 40_000, authors: 1 }));
     }
@@ -139,7 +139,7 @@ mod tests {
     #[test]
     fn an_offer_that_waited_for_its_first_listener_proves_nothing() {
         let (mut skew, later) = heard(&[90]);
-        let at_once = Timestamp::MIN + Duration::from_secs(86_400);
+        let at_once = Timestamp::MIN + Duration::from_hours(24);
         assert_eq!(skew.apart(at_once), None);
         skew.hear(later, PeerKey::from_bytes([0; 32]), later);
         assert_eq!(skew.apart(later), None);

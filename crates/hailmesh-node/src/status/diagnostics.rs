@@ -510,7 +510,7 @@ mod tests {
 
     #[test]
     fn what_stops_everything_comes_first() {
-        let later = Timestamp::MIN + Duration::from_secs(3_600);
+        let later = Timestamp::MIN + Duration::from_hours(1);
         let mut skew = ClockSkew::default();
         skew.hear(later, PeerKey::from_bytes([2; 32]), Timestamp::MIN);
         let seen = Observations { files: Some(later), ..Observations::default() };

@@ -16,7 +16,7 @@ use super::DeskService;
 use crate::error::{OfficeError, Result};
 
 /// A receipt grows after its ride, by a late signature or a rating. Those of recent rides are copied again this often.
-const REFRESH_INTERVAL: Duration = Duration::from_secs(300);
+const REFRESH_INTERVAL: Duration = Duration::from_mins(5);
 /// A long history takes several steps of the desk, so that it delays no booking.
 const RECEIPTS_PER_STEP: usize = 50;
 

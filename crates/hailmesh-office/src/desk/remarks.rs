@@ -9,9 +9,9 @@ use crate::error::Result;
 use crate::messages::DeskRemark;
 
 /// Bookings of one number within so long of each other may be one call.
-const DUPLICATE_SPAN: Duration = Duration::from_secs(3_600);
+const DUPLICATE_SPAN: Duration = Duration::from_hours(1);
 /// Bookings within so long of each other compete for cars.
-const SAME_TIME_SPAN: Duration = Duration::from_secs(900);
+const SAME_TIME_SPAN: Duration = Duration::from_mins(15);
 /// The seats of a usual car. The desk does not know those of its members' vehicles.
 const USUAL_SEATS: u8 = 4;
 

@@ -24,7 +24,7 @@ use crate::{now, store};
 
 const STEP_INTERVAL: Duration = Duration::from_secs(1);
 /// How often the node's journal is searched for details that are too old.
-const ERASE_INTERVAL: Duration = Duration::from_secs(3_600);
+const ERASE_INTERVAL: Duration = Duration::from_hours(1);
 
 /// What need not be done in each step.
 #[derive(Default)]

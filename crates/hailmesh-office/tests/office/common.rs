@@ -11,7 +11,7 @@ use jpeg_encoder::{ColorType, Encoder};
 use tempfile::TempDir;
 
 pub(crate) const HERE: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
-pub(crate) const HOUR: Duration = Duration::from_secs(3_600);
+pub(crate) const HOUR: Duration = Duration::from_hours(1);
 /// The number of the root key.
 pub(crate) const ROOT: u16 = 60_000;
 

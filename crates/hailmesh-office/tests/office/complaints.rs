@@ -28,7 +28,7 @@ fn receipt(network: &str, identity: u16) -> Base64 {
 fn receipt_of_ride(network: &str, identity: u16, ride: u8) -> Base64 {
     let (network, issued, tariff) = (network.parse().unwrap(), day(1), Tariff::default());
     let (id, class, features, minute) =
-        (NetworkId::of(&network), Class::STANDARD, Features::NONE, Duration::from_secs(60));
+        (NetworkId::of(&network), Class::STANDARD, Features::NONE, Duration::from_mins(1));
     let (cell, hash) =
         (Cell::at("41.15,-8.61".parse().unwrap(), Resolution::new(9).unwrap()), Hash::from_bytes([1; 32]));
     let fare = tariff.fare(1_000, minute, Duration::ZERO).unwrap().total;

@@ -122,7 +122,7 @@ async fn a_phone_finds_the_routes_of_the_whole_map() {
             roads.route(Trip::ride(from, to, Class::STANDARD), None).await.unwrap().map(|it| it.route);
         assert_eq!(route, whole.ride(from, to, Vehicle::Car));
         let Ok(route) = route else { continue };
-        let mut all = whole.approaches(to, Vehicle::Car, Duration::from_secs(86_400)).unwrap();
+        let mut all = whole.approaches(to, Vehicle::Car, Duration::from_hours(24)).unwrap();
         assert_eq!(
             whole.approach(from, &mut all),
             whole.drive(from, to, Vehicle::Car).map(|route| route.time)

@@ -23,7 +23,7 @@ use super::running::Running;
 use super::{Error, Network};
 use crate::joining::{self, OfficeClient};
 
-const DEFAULT_TIMEOUT: Duration = Duration::from_secs(60);
+const DEFAULT_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// A builder for a node, created by [`Driver::at`](crate::Driver::at) or [`Rider::at`](crate::Rider::at).
 ///

@@ -43,7 +43,7 @@ fn nodes_run_on_tokios_clock_with_no_file_and_no_address() {
         car.connected().await?;
         assert_matches!(options().start(&network).await, Err(Error::Start(_)), "the home is in use");
         let began = Instant::now();
-        sleep(Duration::from_secs(1_800)).await;
+        sleep(Duration::from_mins(30)).await;
         let status = car.node().status().await?;
         assert_eq!(u128::from(status.uptime_ms / 1_000), began.elapsed().as_millis() / 1_000);
         assert!(status.listen.is_empty() && status.last_error.is_none(), "{status:?}");
@@ -153,7 +153,7 @@ fn simulated_cars_serve_the_unusual_requests_too() {
     let city = City::grid().drivers(30).riders_per_hour(60.0).minutes(10);
     let report = OpenCity::run(&city, async |city| {
         city.until_end().await;
-        sleep(Duration::from_secs(1_800)).await;
+        sleep(Duration::from_mins(30)).await;
         Ok(())
     });
     report.assert_sound();
@@ -225,7 +225,7 @@ fn a_driver_stops_calling_a_passenger_who_has_left_during_an_outage() {
         let network = city.network();
         let start = || Driver::at(place(0.01)).home("car").start(&network);
         city.crash(&start().await?.next_job().await?).await;
-        sleep(Duration::from_secs(900)).await;
+        sleep(Duration::from_mins(15)).await;
         let job = start().await?.next_job().await?;
         job.arrive().await?;
         assert_matches!(city.passenger(&job).await, Err(Error::Ended(RideState::Cancelled)));

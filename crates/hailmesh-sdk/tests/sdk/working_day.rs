@@ -10,7 +10,7 @@ use tokio::time::{sleep, timeout};
 
 use crate::{Outcome, agreed, alone_in_a_city, board, get_car, place, trip};
 
-const MINUTE: Duration = Duration::from_secs(60);
+const MINUTE: Duration = Duration::from_mins(1);
 
 fn toll(minor: u64) -> Completion {
     Completion { extra: Amount::from_minor(minor).ok(), ..Completion::default() }

@@ -26,7 +26,7 @@ const TRAFFIC_PERCENT: (u32, u32) = (80, 140);
 /// The time at a stop.
 const STOP_MS: u64 = 3 * MINUTE_MS;
 /// A driver whose passenger is ready and cannot board gives up after so long.
-const BOARDING_TIME_MAX: Duration = Duration::from_secs(600);
+const BOARDING_TIME_MAX: Duration = Duration::from_mins(10);
 /// A driver whose bill is not signed ends the ride alone after so long.
 const SIGNATURE_WAIT_MS: u64 = 90 * MINUTE_MS;
 /// How often a member looks at the open bookings, and how often its node asks while a promise is near.

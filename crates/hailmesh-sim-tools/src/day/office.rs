@@ -18,7 +18,7 @@ use hailmesh_types::{Class, Currency, Duration, NetworkName, PublicKey, Tariff, 
 use hailmesh_wire::MemberCard;
 
 const ISSUER_SEED: [u8; 32] = [2; 32];
-const OFFER_LIFE_MAX: Duration = Duration::from_secs(180);
+const OFFER_LIFE_MAX: Duration = Duration::from_mins(3);
 
 /// The profile of the simulated co-op: the default tariff, in a band of 80 to 120 %.
 #[must_use]

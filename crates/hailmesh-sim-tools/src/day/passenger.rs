@@ -15,15 +15,15 @@ use hailmesh_wire::RideState;
 use super::office::Office;
 
 /// How long a rider in the street waits for a yes.
-const PATIENCE: Duration = Duration::from_secs(300);
+const PATIENCE: Duration = Duration::from_mins(5);
 /// A rider's phone is off until so long before a booked pickup.
-const WAKE_LEAD_TIME: Duration = Duration::from_secs(300);
+const WAKE_LEAD_TIME: Duration = Duration::from_mins(5);
 /// A rider changes the destination so long after boarding.
-const CHANGE_DELAY: Duration = Duration::from_secs(60);
+const CHANGE_DELAY: Duration = Duration::from_mins(1);
 
 /// A passenger who gets no car must be warned so long before the pickup, by a desk that has run for the second time.
-const WARNING_LEAD_TIME: Duration = Duration::from_secs(300);
-const DESK_RUN_TIME: Duration = Duration::from_secs(1_200);
+const WARNING_LEAD_TIME: Duration = Duration::from_mins(5);
+const DESK_RUN_TIME: Duration = Duration::from_mins(20);
 /// The time that a desk has to cancel the ride of a revoked driver.
 const REVOCATION_DELAY_MAX: Duration = Duration::from_secs(30);
 

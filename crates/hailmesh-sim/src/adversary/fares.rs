@@ -37,7 +37,7 @@ impl Lie for ZeroMetres {
     fn tell(pickup: GeoPoint, request: &mut Request) -> GeoPoint {
         let drop = north_of(pickup, NEAR_OFFSET_E7);
         request.drop_cell = Some(Cell::at(drop, Resolution::TOPIC));
-        (request.dist, request.ride_time) = (0, Duration::from_secs(120));
+        (request.dist, request.ride_time) = (0, Duration::from_mins(2));
         drop
     }
 }
@@ -48,7 +48,7 @@ pub(super) struct OtherDestination;
 
 impl Lie for OtherDestination {
     fn tell(pickup: GeoPoint, request: &mut Request) -> GeoPoint {
-        (request.dist, request.ride_time) = (4_000, Duration::from_secs(120));
+        (request.dist, request.ride_time) = (4_000, Duration::from_mins(2));
         north_of(pickup, FAR_OFFSET_E7)
     }
 }
@@ -65,7 +65,7 @@ pub(super) struct Cheat<L> {
 
 impl<L: Lie> Adversary for Cheat<L> {
     fn pace(&self) -> Duration {
-        Duration::from_secs(60)
+        Duration::from_mins(1)
     }
 
     fn on_timer(&mut self, stage: &mut Stage) {

@@ -98,7 +98,7 @@ impl OverlappingShifts {
             subject,
             role: Role::Driver,
             from: now,
-            until: now + Duration::from_secs(8 * 3_600),
+            until: now + Duration::from_hours(8),
             cred_id: None,
             replaces: None,
             ext: Extensions::NONE,
@@ -199,7 +199,7 @@ impl Adversary for FromTheFuture {
     fn on_timer(&mut self, stage: &mut Stage) {
         self.seq += 1;
         let mut body = stage.driver_offer(self.seq, 0, None);
-        body.issued = body.issued + Duration::from_secs(3_600);
+        body.issued = body.issued + Duration::from_hours(1);
         let offer = stage.sign(0, body);
         stage.attempt();
         stage.publish_here(offer.bytes().clone());

@@ -325,7 +325,7 @@ pub(super) struct TwoDrivers(DriverSearch);
 
 impl Adversary for TwoDrivers {
     fn pace(&self) -> Duration {
-        Duration::from_secs(60)
+        Duration::from_mins(1)
     }
 
     fn on_timer(&mut self, stage: &mut Stage) {

@@ -12,7 +12,7 @@ use hailmesh_wire::{
 use super::stage::Stage;
 
 /// How long its offers live.
-const OFFER_TTL: Duration = Duration::from_secs(60);
+const OFFER_TTL: Duration = Duration::from_mins(1);
 /// What its rides cost, in its offers.
 const TARIFF: fn() -> Tariff = Tariff::default;
 
@@ -122,7 +122,7 @@ impl Stage {
             pickup_cell: self.cell(),
             drop_cell: Some(self.cell().parent(Resolution::TOPIC)),
             dist: 20_000,
-            ride_time: Duration::from_secs(3_000),
+            ride_time: Duration::from_mins(50),
             party: Seats::ONE,
             class: Class::STANDARD,
             features: Features::NONE,
@@ -155,9 +155,9 @@ impl Stage {
             prev,
             fare_kind: if asked.drop_cell.is_some() { FareKind::Fixed } else { FareKind::Metered },
             fare,
-            eta: Duration::from_secs(60),
+            eta: Duration::from_mins(1),
             hold: Duration::from_secs(8),
-            pickup_by: self.now() + Duration::from_secs(600),
+            pickup_by: self.now() + Duration::from_mins(10),
             vehicle_commit: Hash::from_bytes([7; 32]),
             ext: Extensions::NONE,
         }

@@ -470,7 +470,7 @@ mod tests {
         let roads = GridCity::default().generate().unwrap().roads;
         let [pickup, far] = [0, roads.len() as u32 - 1].map(Junction);
         let travel = StraightLine { speed_kmh: 20 };
-        let pickup_max = Duration::from_secs(3_600);
+        let pickup_max = Duration::from_hours(1);
         let tariff = Tariff::default();
         let town = Town { roads: &roads, travel: &travel, pickup_max, tariff };
         let offered = profile(AcceptMode::Auto);

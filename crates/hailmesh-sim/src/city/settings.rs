@@ -106,8 +106,8 @@ impl Default for Settings {
         let mut node = Config::default();
         // With a signed STATUS every ten seconds most messages of a city would be STATUS, and they
         // say nothing while both people sit in one car. Once a minute is within the bounds of P12.
-        node.timers.status = Duration::from_secs(60);
-        node.timers.unreach = Duration::from_secs(180);
+        node.timers.status = Duration::from_mins(1);
+        node.timers.unreach = Duration::from_mins(3);
         Self {
             loss: 0.01,
             duplication: 0.01,

@@ -71,7 +71,7 @@ pub fn profile(accept_mode: AcceptMode) -> DriverProfile {
 #[must_use]
 pub fn ride_request(from: &str, to: &str) -> RideOrder {
     RideOrder {
-        patience: Duration::from_secs(60),
+        patience: Duration::from_mins(1),
         name: Text::new("R").expect("short"),
         ..RideOrder::new(place(from).0, Some(place(to).0))
     }

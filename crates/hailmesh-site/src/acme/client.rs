@@ -16,7 +16,7 @@ use parking_lot::{Mutex, MutexGuard};
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 /// The longest `Retry-After` that is followed: no limit of Let's Encrypt lasts longer.
-const RETRY_AFTER_MAX: Duration = Duration::from_secs(7 * 86_400);
+const RETRY_AFTER_MAX: Duration = Duration::from_hours(7 * 24);
 
 /// Clones share their connections, and what the authority has asked for.
 #[derive(Debug, Clone)]

@@ -25,12 +25,12 @@ use client::Client;
 /// The protocol by which an authority asks for the certificate of a challenge (RFC 8737).
 pub(crate) const CHALLENGE_PROTOCOL: &[u8] = b"acme-tls/1";
 /// An order that takes longer is given up.
-const ORDER_TIMEOUT: Duration = Duration::from_secs(300);
+const ORDER_TIMEOUT: Duration = Duration::from_mins(5);
 /// The pause after a failed order, which doubles up to the next. Let's Encrypt allows five failures an hour.
-const RETRY_DELAY_MIN: Duration = Duration::from_secs(15 * 60);
-const RETRY_DELAY_MAX: Duration = Duration::from_secs(3_600);
+const RETRY_DELAY_MIN: Duration = Duration::from_mins(15);
+const RETRY_DELAY_MAX: Duration = Duration::from_hours(1);
 /// The wait for a renewal reads the clock this often, since it may have been set.
-const CLOCK_INTERVAL: Duration = Duration::from_secs(600);
+const CLOCK_INTERVAL: Duration = Duration::from_mins(10);
 
 /// Keeps a certificate for one name.
 #[derive(Debug)]

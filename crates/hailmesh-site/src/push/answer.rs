@@ -7,7 +7,7 @@ use jiff::fmt::rfc2822::DateTimeParser;
 use reqwest::Response;
 
 /// The longest pause that a push service can ask for.
-const PAUSE_MAX: Duration = Duration::from_secs(3_600);
+const PAUSE_MAX: Duration = Duration::from_hours(1);
 
 /// The result of one try to push.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -33,12 +33,12 @@ pub use services::PushServices;
 /// Maximum number of subscriptions.
 const SUBSCRIPTIONS_MAX: usize = 4_096;
 /// A subscription is forgotten so long after its page has last sent it.
-const SUBSCRIPTION_LIFETIME: Duration = Duration::from_secs(12 * 3_600);
+const SUBSCRIPTION_LIFETIME: Duration = Duration::from_hours(12);
 /// Maximum number of pushes that a driver causes with one token and one reason, and the least time between two.
 const PUSHES_PER_REASON_MAX: u32 = 24;
 const REASON_INTERVAL: Duration = Duration::from_secs(10);
 /// Least time between two pushes about waiting riders to one driver.
-const DEMAND_INTERVAL: Duration = Duration::from_secs(900);
+const DEMAND_INTERVAL: Duration = Duration::from_mins(15);
 /// How often timers and waiting riders are looked at, and how many of their pushes are sent at a time.
 const ROUND_INTERVAL: Duration = Duration::from_secs(2);
 const PARALLEL_PUSHES: usize = 16;

@@ -20,7 +20,7 @@ const SPARE_PUSHES_MAX: u32 = 1_200;
 /// The share of pushes in one period for the subscriptions of one address, and most such addresses.
 const PUSHES_PER_ADDRESS_MAX: u32 = 120;
 const ADDRESSES_MAX: usize = 4_096;
-const BUDGET_PERIOD: Duration = Duration::from_secs(60);
+const BUDGET_PERIOD: Duration = Duration::from_mins(1);
 /// Maximum number of origins of push services whose proofs are kept.
 const PROOFS_MAX: usize = 256;
 

@@ -43,7 +43,7 @@ pub(crate) struct FleetArgs {
 }
 
 fn pause_after(text: &str) -> Result<Duration, &'static str> {
-    let allowed = Duration::from_secs(1)..=Duration::from_secs(600);
+    let allowed = Duration::from_secs(1)..=Duration::from_mins(10);
     let span = humantime::parse_duration(text).ok().filter(|span| allowed.contains(span));
     span.ok_or("expected 1s to 10m, such as 45s")
 }

@@ -10,7 +10,7 @@ use clap::builder::FalseyValueParser;
 use super::sim::share;
 
 /// The longest time that a flag may name.
-const DURATION_MAX: Duration = Duration::from_secs(86_400);
+const DURATION_MAX: Duration = Duration::from_hours(24);
 
 #[derive(Debug, Clone, Args)]
 #[command(next_help_heading = "With a scenario")]

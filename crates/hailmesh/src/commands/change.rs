@@ -20,7 +20,7 @@ use crate::homes::Homes;
 use crate::output::{self, Output};
 
 /// How long the command waits for the driver, and how often it looks.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(120);
+const ANSWER_TIMEOUT: Duration = Duration::from_mins(2);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 pub(super) async fn run(homes: &Homes, args: &ChangeArgs, out: Output) -> Result<Exit, Failure> {

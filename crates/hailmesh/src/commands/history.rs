@@ -17,7 +17,7 @@ use crate::homes::Homes;
 use crate::output::{self, Output};
 
 /// How long a node may take to read all its rides.
-const EXPORT_TIMEOUT: Duration = Duration::from_secs(3_600);
+const EXPORT_TIMEOUT: Duration = Duration::from_hours(1);
 
 pub(super) async fn export(homes: &Homes, args: &ExportArgs, out: Output) -> Result<Exit, Failure> {
     args.from.zip(args.to).map(|(first, last)| check_order(first, last)).transpose()?;

@@ -39,7 +39,7 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(4);
 /// without one.
 pub(super) const QUOTE_TIMEOUT: Duration = Duration::from_secs(5);
 /// The longest that one call of the API waits.
-const CALL_WAIT_MAX: Duration = Duration::from_secs(120);
+const CALL_WAIT_MAX: Duration = Duration::from_mins(2);
 /// How long after an agreement a driver's node may take to say that it is on its way.
 const EN_ROUTE_TIMEOUT: Duration = Duration::from_secs(2);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);

@@ -18,7 +18,7 @@ use crate::homes::Homes;
 use crate::output::{self, Output};
 
 /// How long a node may take to read the rides of years.
-pub(super) const REQUEST_TIMEOUT: Duration = Duration::from_secs(3_600);
+pub(super) const REQUEST_TIMEOUT: Duration = Duration::from_hours(1);
 
 pub(super) async fn run(homes: &Homes, args: &StatementArgs, out: Output) -> Result<Exit, Failure> {
     if let Some((first, last)) = args.from.zip(args.to) {

@@ -84,7 +84,7 @@ impl<'a> Street<'a> {
 
     pub(super) fn order(&mut self) -> Result<(), hailmesh_market::codes::Refusal> {
         let max_fare = self.story.has_limit.then(|| usd(4_000));
-        let request = RideOrder { patience: Duration::from_secs(600), max_fare, ..ride_request(HERE, THERE) };
+        let request = RideOrder { patience: Duration::from_mins(10), max_fare, ..ride_request(HERE, THERE) };
         let mut order = request;
         order.allows_taximeter = self.story.is_by_taximeter;
         self.world.execute(self.name(Person::Rider), order).map(drop)

@@ -13,7 +13,7 @@ use crate::history::of_ride;
 use crate::scenarios::HERE;
 use crate::world::*;
 
-const NO_SHOW_WAIT: Duration = Duration::from_secs(180);
+const NO_SHOW_WAIT: Duration = Duration::from_mins(3);
 
 impl Street<'_> {
     /// Nobody is trapped: every open ride has an action that ends it, or leads to its end without the other side.

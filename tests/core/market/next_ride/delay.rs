@@ -42,7 +42,7 @@ fn a_stopped_car_is_left_for_a_far_one_and_is_asked_again_only_as_a_last_resort(
 #[test]
 fn a_stopped_car_is_free_to_leave_at_all_times_and_lost_ten_minutes_after_its_latest_time() {
     let (mut taxi, _, next) = Taxi::with_two_rides();
-    let lost_at = taxi.view(next).late_at.unwrap() + Duration::from_secs(600);
+    let lost_at = taxi.view(next).late_at.unwrap() + Duration::from_mins(10);
     while taxi.world.time(next.rider) < lost_at {
         assert_eq!(taxi.details(next).watch.verdict_after_deadline, CarVerdict::Keep);
         assert_eq!(taxi.view(next).cancel_fee, Some(Amount::ZERO));
@@ -125,7 +125,7 @@ fn a_hidden_car_tells_its_standstill_and_its_driver_is_warned_once() {
     assert_eq!(taxi.details(next).watch.standstill, Duration::ZERO);
     taxi.stand(NEAR, 3);
     let details = taxi.details(next);
-    assert!(details.is_delayed && details.watch.standstill >= Duration::from_secs(180));
+    assert!(details.is_delayed && details.watch.standstill >= Duration::from_mins(3));
     assert_eq!((details.watch.overdue, taxi.view(next).seen_at), (Duration::ZERO, None));
     assert_eq!(taxi.world.warned(taxi.driver, "your car has stood for 3 min"), 1);
 }
@@ -140,14 +140,14 @@ fn a_car_on_a_detour_has_not_stalled_until_it_is_overdue() {
             break;
         }
         taxi.drive_to(&off(0.0, 80.0 * f64::from(step)), 15);
-        assert!(taxi.details(party).watch.standstill < Duration::from_secs(60));
+        assert!(taxi.details(party).watch.standstill < Duration::from_mins(1));
     }
-    assert!(taxi.details(party).watch.overdue >= Duration::from_secs(180));
+    assert!(taxi.details(party).watch.overdue >= Duration::from_mins(3));
 }
 
 #[test]
 fn a_hidden_car_whose_receiver_reports_only_moves_tells_its_standstill_too() {
     let (mut taxi, _, next) = Taxi::with_two_rides();
     taxi.drive_to(&off(-300.0, 0.0), 300);
-    assert!(taxi.details(next).watch.standstill >= Duration::from_secs(180));
+    assert!(taxi.details(next).watch.standstill >= Duration::from_mins(3));
 }

@@ -16,7 +16,7 @@ const QUEUEING_MARGIN: Duration = Duration::from_millis(100);
 /// As in CoDel, a queue that has not emptied for so long is congestion, however short it is.
 const STANDING_QUEUE_MAX: Duration = Duration::from_secs(2);
 /// After this time, a slower path counts as the usual one.
-const BASE_ROUND_TRIP_TTL: Duration = Duration::from_secs(180);
+const BASE_ROUND_TRIP_TTL: Duration = Duration::from_mins(3);
 /// Many nodes share a crowd's line, so each pauses for up to this multiple of the time that its INVITE or REQUEST took.
 const CROWD_BACKOFF_FACTOR: u32 = 8;
 

@@ -38,7 +38,7 @@ const MESH_CHECK_WAIT_MAX: Duration = Duration::from_secs(1);
 const CHECK_INTERVAL_MIN: Duration = Duration::from_secs(1);
 const BACKOFF_MAX: Duration = Duration::from_secs(20);
 /// The window is whole again so long after the last late check.
-const SLOWDOWN_TTL: Duration = Duration::from_secs(60);
+const SLOWDOWN_TTL: Duration = Duration::from_mins(1);
 
 /// A node's link. It is told of each exchange that the node begins, and of its end.
 #[derive(Default)]

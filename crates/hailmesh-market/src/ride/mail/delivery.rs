@@ -20,9 +20,9 @@ const MAIL_RELAYS_MAX: usize = 2 * KNOWN_RELAYS_MAX;
 /// How long a connected peer has to answer, beyond two round trips, before a statement goes by mail.
 const POST_DELAY: Duration = Duration::from_secs(1);
 /// How often a node fetches the mail of rides that are open, or have ended within [`RECENT_PERIOD`].
-const FETCH_INTERVAL: Duration = Duration::from_secs(60);
+const FETCH_INTERVAL: Duration = Duration::from_mins(1);
 /// How often it fetches that of all rides.
-const FETCH_ALL_INTERVAL: Duration = Duration::from_secs(3_600);
+const FETCH_ALL_INTERVAL: Duration = Duration::from_hours(1);
 /// Maximum number of FETCHes of one round. Each brings one letter, and the next round brings the rest.
 const FETCHES_PER_ROUND_MAX: usize = 1_024;
 /// The pause after an exchange with a relay has failed.

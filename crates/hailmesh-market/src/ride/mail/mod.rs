@@ -28,7 +28,7 @@ pub const MAIL_PERIOD: Duration = LETTER_LIFETIME.saturating_mul(2);
 pub const MAIL_RIDES_MAX: usize = 4_096;
 
 /// For so long after its end, the mail of a ride is fetched often.
-const RECENT_PERIOD: Duration = Duration::from_secs(24 * 3_600);
+const RECENT_PERIOD: Duration = Duration::from_hours(24);
 
 /// What a node remembers of its relays' mailboxes. After a restart it finds that out again.
 #[derive(Default)]

@@ -18,12 +18,12 @@ use crate::ride::Agreement;
 use crate::seeded_bug::ServiceBug;
 
 /// How long after the end of a ride notes still pass (P26.3).
-const WINDOW_AFTER_END: Duration = Duration::from_secs(24 * 3_600);
+const WINDOW_AFTER_END: Duration = Duration::from_hours(24);
 /// How long after it payments and refunds still pass, while they settle an account. A transfer takes days.
-const SETTLING_WINDOW: Duration = Duration::from_secs(7 * 24 * 3_600);
+const SETTLING_WINDOW: Duration = Duration::from_hours(7 * 24);
 /// How long a note may be on its way after the last moment to sign it. The other side may be away just then, or may
 /// have learned of the end earlier, so that its own day is over sooner.
-const DELIVERY_TIME: Duration = Duration::from_secs(24 * 3_600);
+const DELIVERY_TIME: Duration = Duration::from_hours(24);
 
 /// The bits of a notebook's flags.
 const REFUSED: u8 = 1;

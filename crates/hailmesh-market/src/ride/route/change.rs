@@ -15,7 +15,7 @@ use crate::order::{STOPS_MAX, Waypoint};
 use crate::ride::{Agreement, Rides, RidesMut, RidesView};
 
 /// For so long a quote can be signed, though the car has moved on.
-const QUOTE_LIFE: Duration = Duration::from_secs(120);
+const QUOTE_LIFE: Duration = Duration::from_mins(2);
 
 fn is_same_route(left: &ChangePlaces, right: &ChangePlaces) -> bool {
     left.via == right.via && left.to == right.to

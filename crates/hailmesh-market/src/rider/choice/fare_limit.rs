@@ -14,7 +14,7 @@ use crate::rider::leaving::ReplaceableCar;
 use crate::rider::search::Search;
 
 /// How long a rider remembers what cars asked.
-const TARIFF_TTL: Duration = Duration::from_secs(3_600);
+const TARIFF_TTL: Duration = Duration::from_hours(1);
 /// Maximum number of evaluations whose tariffs are remembered. The oldest ones stay, so false cars cannot displace them.
 const SAMPLES_MAX: usize = 4;
 /// Legal tariffs change at full and half hours, of which a rider outside a co-op knows nothing.

@@ -22,7 +22,7 @@ pub(in crate::rider) const QUEUED_MAX: usize = 12;
 /// A car that is better by this much is asked at once, and is worth keeping an ACCEPT waiting. Closer cars are equal.
 const BETTER_BY_MIN: Duration = Duration::from_secs(15);
 /// A car that is better by this much is still asked after another one has accepted.
-pub(in crate::rider) const FAR_BETTER_BY_MIN: Duration = Duration::from_secs(120);
+pub(in crate::rider) const FAR_BETTER_BY_MIN: Duration = Duration::from_mins(2);
 /// Such a car's link may be the slowest, whatever the rider's is: three round trips of a second, and a margin.
 pub(in crate::rider) const SLOWEST_ANSWER_TIME: Duration = Duration::from_millis(3_500);
 

@@ -11,9 +11,9 @@ const CANDIDATE_COUNT: usize = 8;
 /// From this escalation on the rider asks every second driver at random.
 const RANDOM_ESCALATION_MIN: u32 = 4;
 /// Of cars farther away than this, fewer are drawn, in proportion.
-const NEARBY_DRIVE_MAX: Duration = Duration::from_secs(120);
+const NEARBY_DRIVE_MAX: Duration = Duration::from_mins(2);
 /// On a congested link, a car that is worse than the best by up to so much counts as equal.
-const SPREAD_MARGIN: Duration = Duration::from_secs(120);
+const SPREAD_MARGIN: Duration = Duration::from_mins(2);
 
 impl<'a> Planner<'_, 'a> {
     /// The car to ask next. The best one is known only when the news of cars is due.

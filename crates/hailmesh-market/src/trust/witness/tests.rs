@@ -37,7 +37,7 @@ fn offer(driver: u8, seq: u64, slot: u64, head: Option<StatementId>) -> Verified
         DriverOffer {
             seq,
             issued: at(0),
-            ttl: Duration::from_secs(120),
+            ttl: Duration::from_mins(2),
             cell: cell(9),
             slot,
             live: Some(DriverTerms {
@@ -71,7 +71,7 @@ fn request(rider: u8, driver: u8, offer: &Verified<DriverOffer>) -> Verified<Req
             pickup_cell: cell(9),
             drop_cell: Some(cell(7)),
             dist: 5_000,
-            ride_time: Duration::from_secs(600),
+            ride_time: Duration::from_mins(10),
             party: Seats::ONE,
             class: Class::STANDARD,
             features: Features::NONE,
@@ -101,7 +101,7 @@ fn accept(driver: u8, slot: u64, prev: Prev, request: &Verified<Request>) -> Ver
             prev,
             fare_kind: FareKind::Fixed,
             fare: Amount::from_minor(1_000).unwrap(),
-            eta: Duration::from_secs(120),
+            eta: Duration::from_mins(2),
             hold: Duration::from_secs(8),
             pickup_by: at(600),
             vehicle_commit: Hash::from_bytes([3; 32]),

@@ -41,11 +41,11 @@ const OWN_AREAS_MAX: usize = 512;
 /// Nodes in one answer.
 const ANSWER_NODES_MAX: usize = 16;
 /// How long an entry lasts, and how often a node repeats its own.
-const TTL: Duration = Duration::from_secs(600);
-const REPUBLISH_INTERVAL: Duration = Duration::from_secs(240);
+const TTL: Duration = Duration::from_mins(10);
+const REPUBLISH_INTERVAL: Duration = Duration::from_mins(4);
 const QUERY_TIMEOUT: Duration = Duration::from_secs(10);
 /// How often a node looks for others in an area.
-const LOOKUP_INTERVAL: Duration = Duration::from_secs(600);
+const LOOKUP_INTERVAL: Duration = Duration::from_mins(10);
 /// How often a node checks whether its peers do that in its place, the first time soon after it has peers to ask.
 const CHECK_INTERVAL: Duration = Duration::from_secs(15);
 const FIRST_CHECK_DELAY: Duration = Duration::from_secs(1);

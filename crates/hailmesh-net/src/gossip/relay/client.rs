@@ -11,7 +11,7 @@ use crate::config::{SUBSCRIPTIONS_MAX, ScoreConfig};
 use crate::gossip::{Gossip, ident};
 
 /// How long a peer can still publish in a cell that it has left: it may have an offer to withdraw there.
-const LINGER_TIME: Duration = Duration::from_secs(120);
+const LINGER_TIME: Duration = Duration::from_mins(2);
 /// Beyond so many cells, none lingers. Their topics fit into the one packet of a repeated greeting.
 const LINGERING_CELLS_MAX: usize = 80;
 /// A peer takes no more topics than those of so many cells, and evidence.

@@ -9,7 +9,7 @@ use libp2p::gossipsub::{IdentTopic, Message, MessageId, TopicHash};
 use crate::gossip::parse;
 
 /// Every live offer is refreshed within this time (P13.9).
-const HISTORY_TIME: Duration = Duration::from_secs(60);
+const HISTORY_TIME: Duration = Duration::from_mins(1);
 /// Fewer messages than a peer may send at once (P20).
 const HISTORY_MAX: usize = 768;
 

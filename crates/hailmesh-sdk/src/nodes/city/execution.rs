@@ -19,7 +19,7 @@ use super::world::{ReportCheck, State, World};
 use super::{OpenCity, RECOVERY_MAX, panics};
 
 /// How long a test may go on after the city's end before it counts as hanging.
-const OVERTIME_MAX: Duration = Duration::from_secs(3_600);
+const OVERTIME_MAX: Duration = Duration::from_hours(1);
 
 /// A run fails once its clock has stood still for so many real seconds.
 const STALL_MAX_S: u32 = 60;

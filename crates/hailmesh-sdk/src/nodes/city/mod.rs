@@ -38,11 +38,11 @@ use super::{Driver, Error, Job, Network, Ride, Rider};
 use crate::node::{RideState, RideView};
 
 /// How much later an explored run may end because of its faults, and how often it looks whether it can.
-const RECOVERY_MAX: Duration = Duration::from_secs(2_700);
+const RECOVERY_MAX: Duration = Duration::from_mins(45);
 const RECOVERY_POLL_INTERVAL: Duration = Duration::from_secs(10);
 /// How often a driver calls a passenger who has not answered, and for how long.
 const CALL_INTERVAL: Duration = Duration::from_millis(500);
-const CALL_TIMEOUT: Duration = Duration::from_secs(600);
+const CALL_TIMEOUT: Duration = Duration::from_mins(10);
 /// The shortest sleep. Simulated time moves only when every task has done all that it can.
 const MOMENT: Duration = Duration::from_millis(1);
 

@@ -18,7 +18,7 @@ use crate::nodes::running::Running;
 use crate::nodes::{Driver, Error, Job, Network, Ride};
 
 /// The longest simulated time that one call may take.
-const CALL_TIME_MAX: Duration = Duration::from_secs(365 * 24 * 3_600);
+const CALL_TIME_MAX: Duration = Duration::from_hours(365 * 24);
 
 /// A city and its runtime, which runs only within [`SteppedCity::run`].
 #[derive(Debug)]

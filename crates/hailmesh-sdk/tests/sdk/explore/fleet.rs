@@ -146,7 +146,7 @@ async fn a_shift(city: OpenCity, bug: Option<Bug>) -> Outcome {
     let mut signed = Vec::new();
     for car in city.drivers() {
         for job in car.jobs().await? {
-            let has_ended = tokio::time::timeout(Duration::from_secs(1_200), job.ended()).await;
+            let has_ended = tokio::time::timeout(Duration::from_mins(20), job.ended()).await;
             signed
                 .extend(has_ended.map_err(|_| "a job is never finished")??.signed.map(|sum| (job.id(), sum)));
         }

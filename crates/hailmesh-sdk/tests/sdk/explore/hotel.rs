@@ -10,7 +10,7 @@ use super::{assert_found, assert_passes};
 use crate::{Outcome, place, trip};
 
 const ROOMS: [u32; 6] = [1, 2, 3, 4, 5, 6];
-const ORDER_INTERVAL: Duration = Duration::from_secs(120);
+const ORDER_INTERVAL: Duration = Duration::from_mins(2);
 
 #[derive(Debug, Clone, Copy, PartialEq)]
 enum Bug {

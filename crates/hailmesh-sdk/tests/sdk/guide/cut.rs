@@ -7,7 +7,7 @@ fn an_order_outlasts_a_partition() {
         let rider = Rider::at(door).start(&city.network()).await?;
         city.cut(&rider);
         let order = rider.place_order("order-1", &Passenger::default(), Trip::new(door, station)).await?;
-        tokio::time::sleep(Duration::from_secs(120)).await;
+        tokio::time::sleep(Duration::from_mins(2)).await;
         assert_eq!(order.status().await?.state, OrderState::Searching);
         city.heal(&rider);
         order.arrived().await?;

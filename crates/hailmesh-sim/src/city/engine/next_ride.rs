@@ -13,7 +13,7 @@ use crate::city::host::{Host, Person};
 use crate::city::shard::Shard;
 
 /// How long two reachable nodes may take to pass the news of a delay.
-const NEWS_DELAY_MAX: Duration = Duration::from_secs(120);
+const NEWS_DELAY_MAX: Duration = Duration::from_mins(2);
 
 impl ServiceLog {
     pub(super) fn note_mark(&mut self, at_ms: u64, car: u32, offer: &DriverOffer) {

@@ -18,7 +18,7 @@ use super::{Check, Status, checks};
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 /// The checks that read whole files pause this many times as long as they took, but no longer than the next.
 const SCAN_PAUSE_FACTOR: u32 = 50;
-const SCAN_INTERVAL_MAX: Duration = Duration::from_secs(60);
+const SCAN_INTERVAL_MAX: Duration = Duration::from_mins(1);
 
 /// What a relay has that can fail.
 pub(in crate::commands) struct Subjects {

@@ -22,8 +22,8 @@ use super::execution::Execution;
 use super::faults::{FaultId, FaultKind, FaultLimits, Injector, Plan};
 
 const DEFAULT_RUNS: u32 = 32;
-const DEFAULT_OUTAGE_MAX: Duration = Duration::from_secs(720);
-const OUTAGE_MAX_LIMIT: Duration = Duration::from_secs(365 * 24 * 3_600);
+const DEFAULT_OUTAGE_MAX: Duration = Duration::from_mins(12);
+const OUTAGE_MAX_LIMIT: Duration = Duration::from_hours(365 * 24);
 
 impl OpenCity {
     /// Runs a test with 32 seeds, on all cores, and injects faults into its [programs](Self::program). Each run asserts

@@ -12,9 +12,9 @@ use crate::node::RideId;
 const FAULTS_MAX: usize = 100;
 /// No fault is begun that would end later than this after a waiting passenger's order. That leaves half of an order's
 /// default deadline for finding another car. A test that allows longer outages raises it.
-const WAIT_MAX: Duration = Duration::from_secs(900);
+const WAIT_MAX: Duration = Duration::from_mins(15);
 /// About how long a node takes to give up a car that has vanished.
-const VANISHED_CAR_LOSS: Duration = Duration::from_secs(480);
+const VANISHED_CAR_LOSS: Duration = Duration::from_mins(8);
 /// Of so many simulated cars, at most one cancels or vanishes.
 const CARS_PER_LOST_CAR: usize = 4;
 

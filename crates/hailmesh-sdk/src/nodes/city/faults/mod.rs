@@ -24,7 +24,7 @@ use crate::nodes::cue::{Cue, CueKind};
 /// A crash that waits for steps of the program strikes after this time at the latest.
 const STEPS_TIMEOUT: Duration = Duration::from_secs(2);
 /// A program that has had no ride and no cue for so long has caught up.
-const IDLE_TIME: Duration = Duration::from_secs(300);
+const IDLE_TIME: Duration = Duration::from_mins(5);
 
 /// The node at which a cue has happened.
 #[derive(Debug, Clone, Copy)]

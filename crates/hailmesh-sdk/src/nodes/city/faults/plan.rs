@@ -23,13 +23,13 @@ const SWEEP_FIRST_DELAY: Range<Duration> = Duration::from_millis(4)..Duration::f
 const SWEEP_OUTAGE: Range<Duration> = Duration::from_millis(1)..Duration::from_millis(512);
 /// The delays of most faults, and those of the others, which strike at any moment of a ride.
 const SHORT_DELAY: Range<Duration> = Duration::from_millis(4)..Duration::from_secs(2);
-const LONG_DELAY: Range<Duration> = SHORT_DELAY.end..Duration::from_secs(240);
+const LONG_DELAY: Range<Duration> = SHORT_DELAY.end..Duration::from_mins(4);
 /// The usual length of an outage or a cut. It is short, so that a run has room for many.
 pub(super) const SHORT_OUTAGE: Range<Duration> = Duration::from_millis(1)..Duration::from_secs(10);
-const SLOW_LINK_LENGTH: Range<Duration> = Duration::from_secs(2)..Duration::from_secs(120);
+const SLOW_LINK_LENGTH: Range<Duration> = Duration::from_secs(2)..Duration::from_mins(2);
 /// A round trip over a slow link stays within the 10 s that an exchange may take.
 const SLOW_LINK_LATENCY: Range<Duration> = Duration::from_millis(200)..Duration::from_secs(3);
-const STALL_LENGTH: Range<Duration> = Duration::from_secs(30)..Duration::from_secs(480);
+const STALL_LENGTH: Range<Duration> = Duration::from_secs(30)..Duration::from_mins(8);
 
 /// The faults that a test allows.
 #[derive(Debug, Clone)]

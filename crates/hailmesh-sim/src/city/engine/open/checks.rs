@@ -10,7 +10,7 @@ use crate::checker::{Car, Order, RestOfDrive, Violation};
 use crate::start_time::WARM_UP_MS;
 
 /// A car that is down and late by so much no longer counts as the car of an order, which should replace it.
-const LOST_CAR_DELAY: Duration = Duration::from_secs(60);
+const LOST_CAR_DELAY: Duration = Duration::from_mins(1);
 /// An order whose cars fail in a row backs off exponentially between these times, milliseconds.
 const BACKOFF_MIN_MS: u64 = 10_000;
 const BACKOFF_MAX_MS: u64 = 300_000;

@@ -27,7 +27,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// How long a command waits for a cancellation or a signature to take effect.
 const EFFECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// The desk gives up a search earlier.
-const SEARCH_TIMEOUT: Duration = Duration::from_secs(600);
+const SEARCH_TIMEOUT: Duration = Duration::from_mins(10);
 
 pub(super) async fn run(
     office: &Office,

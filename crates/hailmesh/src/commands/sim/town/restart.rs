@@ -18,7 +18,7 @@ use super::riders::Outcome;
 use super::usage::Usage;
 use crate::exit::Failure;
 
-const WATCH_TIME: Duration = Duration::from_secs(60);
+const WATCH_TIME: Duration = Duration::from_mins(1);
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const DELIVERY_TIMEOUT: Duration = Duration::from_secs(5);
 const REACHABLE_PERCENT_MIN: usize = 95;
@@ -71,7 +71,7 @@ async fn watch_reservations(phones: &[&Member]) -> Option<f64> {
 fn revocation(issuer: &IdentityKey) -> Result<Command, Failure> {
     let network = NETWORK.parse().map_err(Failure::failed)?;
     let issued = Clock::start().now();
-    let until = issued + hailmesh_types::Duration::from_secs(3_600);
+    let until = issued + hailmesh_types::Duration::from_hours(1);
     let body = Revocation { seq: 1, issued, until, serials: vec![1], ext: Extensions::NONE };
     let signed = Verified::sign(issuer.signing_key(), NetworkId::of(&network), body);
     Ok(Command::Publish { topic: Topic::evidence(&network), data: signed.bytes().to_vec() })

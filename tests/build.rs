@@ -234,7 +234,7 @@ impl Survey {
 }
 
 fn path() -> Vec<PathBuf> {
-    env::var_os("PATH").map(|path| env::split_paths(&path).collect()).unwrap_or_default()
+    env::var_os("PATH").map_or_default(|path| env::split_paths(&path).collect())
 }
 
 /// What a program prints, if it is there and succeeds.

@@ -180,8 +180,7 @@ fn readable(document: &Value) -> String {
         Value::Object(fields) => fields.values().map(readable).collect(),
         Value::Array(items) => items.iter().map(readable).collect(),
         Value::String(text) => {
-            let file =
-                serde_json::from_value(document.clone()).map(|Base64(bytes)| bytes).unwrap_or_default();
+            let file = serde_json::from_value(document.clone()).map_or_default(|Base64(bytes)| bytes);
             format!("{text}\n{}\n", String::from_utf8_lossy(&file))
         }
         _ => String::new(),

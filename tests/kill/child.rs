@@ -64,7 +64,7 @@ async fn child() {
     let role = if setting(ROLE).as_deref() == Some("driver") { Role::Driver } else { Role::Rider };
     let mut settings = scenario.settings();
     settings.network.bootstrap =
-        setting(BOOTSTRAP).map(|all| all.split(' ').map(str::to_owned).collect()).unwrap_or_default();
+        setting(BOOTSTRAP).map_or_default(|all| all.split(' ').map(str::to_owned).collect());
     settings.store.url = setting(STORE);
     let watch = Watch::new(role, setting(AT), setting(KEEP_BEFORE).map(|_| home.clone()));
     let deadline = Instant::now() + LOCK_TIMEOUT;

@@ -320,7 +320,7 @@ impl Person {
                     "{} {} {}",
                     step.at.as_millis(),
                     step.state,
-                    step.reason.as_ref().map(ToString::to_string).unwrap_or_default()
+                    step.reason.as_ref().map_or_default(ToString::to_string)
                 )
             })
             .collect();

@@ -216,11 +216,9 @@ impl Drop for Private {
 /// The folder with `initdb` and `postgres`.
 pub(crate) fn programs() -> Option<PathBuf> {
     let has_both = |folder: &Path| folder.join("initdb").exists() && folder.join("postgres").exists();
-    let in_path =
-        env::var_os("PATH").map(|path| env::split_paths(&path).collect::<Vec<_>>()).unwrap_or_default();
+    let in_path = env::var_os("PATH").map_or_default(|path| env::split_paths(&path).collect::<Vec<_>>());
     let mut installed: Vec<PathBuf> = fs::read_dir("/usr/lib/postgresql")
-        .map(|entries| entries.flatten().map(|entry| entry.path().join("bin")).collect())
-        .unwrap_or_default();
+        .map_or_default(|entries| entries.flatten().map(|entry| entry.path().join("bin")).collect());
     installed.sort();
     in_path.into_iter().chain(installed.into_iter().rev()).find(|folder| has_both(folder))
 }

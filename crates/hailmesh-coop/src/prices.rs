@@ -49,7 +49,7 @@ impl PriceList {
     /// What gives a node these prices. The rules say all about a profile without the field `periods`.
     #[must_use]
     pub fn command(&self) -> CoopCommand {
-        CoopCommand::Prices(self.time_zone.as_ref().map(|_| self.classes.clone()).unwrap_or_default())
+        CoopCommand::Prices(self.time_zone.as_ref().map_or_default(|_| self.classes.clone()))
     }
 
     pub(crate) fn to_field(&self) -> Option<PeriodsField> {
@@ -68,8 +68,7 @@ impl PriceList {
             utc_offsets: with_periods
                 .clone()
                 .next()
-                .map(|first| first.periods.utc_offsets.clone())
-                .unwrap_or_default(),
+                .map_or_default(|first| first.periods.utc_offsets.clone()),
             classes: with_periods.map(class).collect(),
             waiting: self.classes.iter().filter_map(waiting).collect(),
             taximeter: self.taximeter_classes().collect(),

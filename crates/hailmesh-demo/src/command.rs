@@ -148,7 +148,7 @@ fn link_line(url: &str) -> String {
 fn in_words(scene: &Scene) -> String {
     match scene {
         Scene::Open { nodes, took, watch } => {
-            let watch = watch.as_ref().map_or_else(String::new, |url| format!("\n{}", link_line(url)));
+            let watch = watch.as_ref().map_or_default(|url| format!("\n{}", link_line(url)));
             format!("{nodes} nodes are connected after {:.1} s{watch}", took.as_secs_f64())
         }
         Scene::Firm { ride, rider, driver, fare, settle, asked } => format!(
@@ -159,7 +159,7 @@ fn in_words(scene: &Scene) -> String {
         ),
         Scene::Completed { ride, total } => format!(
             "ride {ride:>4}  completed  {:>10}  receipt verified",
-            total.as_ref().map(output::money).unwrap_or_default()
+            total.as_ref().map_or_default(output::money)
         ),
         Scene::NextRide(ride) => format!("ride {ride:>4}  its car is finishing another ride first"),
         Scene::Joinable { address, socket_address, entrance } => format!(

@@ -140,11 +140,11 @@ impl<'w> Step<'w> {
             if self.world.is(Mutant::StatusBelieved) {
                 self.believe(driver, accept, row.is_none_or(|row| row.ended.is_some()));
             }
-            row.map(|row| vec![row.confirm, row.end]).unwrap_or_default()
+            row.map_or_default(|row| vec![row.confirm, row.end])
         } else {
             let rows = &self.city.drivers[usize::from(driver_of(driver).0)].rows;
             let row = rows.iter().find(|row| row.accept == accept).copied();
-            row.map(|row| self.world.driver_said(&row)).unwrap_or_default()
+            row.map_or_default(|row| self.world.driver_said(&row))
         };
         for id in said.into_iter().filter(|id| *id != 0) {
             self.say(id);

@@ -120,7 +120,7 @@ impl EventLog {
         if kept.len() == EVENTS_KEPT {
             kept.pop_front();
         }
-        let (ride_name, cancelled_by) = ride.map(|view| (view.name, view.cancelled_by)).unwrap_or_default();
+        let (ride_name, cancelled_by) = ride.map_or_default(|view| (view.name, view.cancelled_by));
         kept.push_back(NodeUpdate { id, at, event, ride_name, cancelled_by });
         drop(kept);
         self.changed.notify_waiters();

@@ -147,7 +147,7 @@ fn listed(mut corners: Vec<Corner<'_>>, pair: &StreetPair, near: GeoPoint) -> Ve
         let names = corner.streets.map(|street| street.entry.name.as_str());
         let own = pair.iter().flatten().map(|street| &street.entry).filter(|own| names.contains(&&*own.name));
         let nearest = own.min_by(|a, b| a.at.distance_m(corner.at).total_cmp(&b.at.distance_m(corner.at)));
-        let detail = nearest.map(|street| street.detail.clone()).unwrap_or_default();
+        let detail = nearest.map_or_default(|street| street.detail.clone());
         let fit = if is_sure && rank == 0 { Fit::Sure } else { corner.fit().max(Fit::Possible) };
         Found { entry: Entry { detail, ..Entry::new(&names.join(" & "), "corner", corner.at, 0) }, fit }
     };

@@ -87,8 +87,8 @@ impl Label {
         Self {
             name: text("name"),
             reference: text("ref"),
-            destinations: one_way.map(|direction| destinations(tags, direction)).unwrap_or_default(),
-            exits: one_way.map(|_| text("junction:ref")).unwrap_or_default(),
+            destinations: one_way.map_or_default(|direction| destinations(tags, direction)),
+            exits: one_way.map_or_default(|_| text("junction:ref")),
             rank: rank.map_or(SERVICE_RANK, |(rank, _)| rank),
             is_ramp: highway.ends_with("_link"),
             is_roundabout: matches!(tag(tags, "junction"), Some("roundabout" | "circular")),

@@ -49,8 +49,7 @@ impl<T: Copy> Lists<T> {
         let mut starts = vec![0_u32; lists + 1];
         items.clone().for_each(|(list, _)| starts[list as usize + 1] += 1);
         (0..lists).for_each(|list| starts[list + 1] += starts[list]);
-        let mut sorted =
-            items.clone().next().map_or_else(Vec::new, |(_, any)| vec![any; starts[lists] as usize]);
+        let mut sorted = items.clone().next().map_or_default(|(_, any)| vec![any; starts[lists] as usize]);
         let mut free = starts.clone();
         for (list, item) in items {
             sorted[free[list as usize] as usize] = item;

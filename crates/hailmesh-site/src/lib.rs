@@ -186,7 +186,7 @@ impl Site {
             self.profile,
             self.certifier,
         );
-        let of_rides = self.live.merge(self.push.clone().map(push::routes).unwrap_or_default());
+        let of_rides = self.live.merge(self.push.clone().map_or_default(push::routes));
         let office = self.office.merge(health::routes(self.is_ready)).merge(routes::for_any_origin(of_rides));
         let pushing = OptionFuture::from(self.push.map(|push| push.run(node.clone())));
         let router = routes::router(&self.link, self.bundle, town, node, office);

@@ -43,7 +43,7 @@ pub(crate) fn router(link: &Link, bundle: Bundle, town: Town, node: NodeHandle, 
          img-src 'self' data: blob:; connect-src 'self' wss: https:{}{}; manifest-src 'self'; \
          form-action 'none'; base-uri 'none'; frame-ancestors 'none'",
         if link.is_tls { "" } else { " ws://localhost:* http://localhost:*" },
-        town.office().map_or_else(String::new, |office| format!(" {office}"))
+        town.office().map_or_default(|office| format!(" {office}"))
     );
     let headers = [
         (header::CONTENT_SECURITY_POLICY, policy),
@@ -128,7 +128,7 @@ fn meant_page(path: &str) -> Option<String> {
     let (first, escaped) = (pieces.next(), pieces.map(|piece| piece.get(2..).unwrap_or_default()));
     let name: String =
         first.into_iter().chain(escaped).flat_map(str::chars).filter(char::is_ascii_alphanumeric).collect();
-    let fragment = keys.map_or_else(String::new, |keys| format!("#{keys}"));
+    let fragment = keys.map_or_default(|keys| format!("#{keys}"));
     (["", "drive"].contains(&name.as_str()) && fragment.is_ascii()).then(|| format!("/{name}{fragment}"))
 }
 

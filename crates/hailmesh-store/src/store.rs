@@ -213,7 +213,7 @@ impl Store {
 
     /// The open orders and the feed.
     pub async fn orders(&self) -> Result<StoredOrders, Error> {
-        let missing = self.witness.as_ref().map(|it| it.missing_orders().to_vec()).unwrap_or_default();
+        let missing = self.witness.as_ref().map_or_default(|it| it.missing_orders().to_vec());
         Ok(StoredOrders { missing, ..self.journal_of_orders().orders().await? })
     }
 

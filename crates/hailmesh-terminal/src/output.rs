@@ -168,7 +168,7 @@ const WARNINGS_MAX: usize = 1_000;
 
 /// The first warnings that [`say`] has printed.
 pub fn warnings() -> Vec<String> {
-    WARNINGS.lock().map(|warnings| warnings.clone()).unwrap_or_default()
+    WARNINGS.lock().map_or_default(|warnings| warnings.clone())
 }
 
 /// One line on stderr. Errors are ignored, because the terminal may be closed.

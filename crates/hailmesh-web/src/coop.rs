@@ -50,7 +50,7 @@ pub(crate) fn signed_map(coop: &Coop, profile: &str, certificate: &str) -> Vec<S
     let profile = offered.and_then(|offered| offered.accept(&root, Some(&known)).ok()).unwrap_or(known);
     let certificate = serde_json::from_str::<Sealed<MapCertificate>>(certificate).ok();
     let hashes = [profile.map.map(|map| map.pack), certificate.and_then(|it| it.manifest_for(&profile))];
-    let [pack, manifest] = hashes.map(|hash| hash.map(|hash| hash.to_string()).unwrap_or_default());
+    let [pack, manifest] = hashes.map(|hash| hash.map_or_default(|hash| hash.to_string()));
     vec![profile.url, pack, manifest]
 }
 

@@ -369,7 +369,7 @@ mod tests {
         fn check(command: &clap::Command) {
             for argument in command.get_arguments().filter(|argument| !argument.is_positional()) {
                 let id = argument.get_id().as_str();
-                let help = argument.get_help().map(ToString::to_string).unwrap_or_default();
+                let help = argument.get_help().map_or_default(ToString::to_string);
                 let exempt = ["help", "version"].contains(&id);
                 assert!(
                     exempt || argument.get_env().is_some() || help.contains("[env: HAILMESH_"),

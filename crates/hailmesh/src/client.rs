@@ -465,7 +465,7 @@ async fn refusal(response: reqwest::Response) -> CodedFailure {
         Code::StoreUnavailable => failure.hint("`hailmesh doctor` finds the problem"),
         _ => failure,
     };
-    CodedFailure { failure, code: problem.message.map(|message| message.code).unwrap_or_default() }
+    CodedFailure { failure, code: problem.message.map_or_default(|message| message.code) }
 }
 
 #[cfg(test)]

@@ -75,7 +75,7 @@ pub(crate) fn short(id: &str) -> String {
 #[must_use]
 pub(crate) fn moment(ms: u64) -> String {
     let at = i64::try_from(ms).ok().and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok());
-    at.map_or_else(String::new, |at| {
+    at.map_or_default(|at| {
         at.to_zoned_datetime(jiff::tz::TimeZone::system()).strftime("%Y-%m-%d %H:%M").to_string()
     })
 }
@@ -172,7 +172,7 @@ pub(crate) fn sum_by(basis: FareBasis, sum: Option<&Money>) -> String {
 pub(crate) fn price(price: &hailmesh_api::schemas::PriceJson) -> String {
     match FareBasis::ALL.iter().find(|basis| basis.name() == price.basis) {
         Some(basis) => sum_by(*basis, price.sum.as_ref()),
-        None => format!("{} ({})", price.sum.as_ref().map(money).unwrap_or_default(), price.basis),
+        None => format!("{} ({})", price.sum.as_ref().map_or_default(money), price.basis),
     }
 }
 
@@ -202,7 +202,7 @@ pub(crate) fn fare_of(ride: &hailmesh_api::schemas::RideJson) -> Option<String> 
 
 /// A price with the name of its period, if it has one: `12.40 EUR (night)`.
 pub(crate) fn with_period(price: String, period: Option<&str>) -> String {
-    price + &period.map(|period| format!(" ({})", theirs(period))).unwrap_or_default()
+    price + &period.map_or_default(|period| format!(" ({})", theirs(period)))
 }
 
 /// A number with its noun, whose plural must end in "s": "1 ride", "2 rides".

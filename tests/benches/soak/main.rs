@@ -285,7 +285,7 @@ async fn read_everything(stage: &SharedState) {
         };
         let mut before: Option<String> = None;
         loop {
-            let query = before.as_ref().map_or_else(String::new, |before| format!("&before={before}"));
+            let query = before.as_ref().map_or_default(|before| format!("&before={before}"));
             let page: Value = match client.get(&format!("/v1/rides?limit=100{query}")).await {
                 Ok(page) => page,
                 Err(failure) => {

@@ -73,8 +73,8 @@ fn write_trips(firm: &Firm, trips: &[Trip]) {
     let time = |s: i64| format!("2026-03-18 {:02}:{:02}:{:02}", s / 3_600, s / 60 % 60, s % 60);
     let mut text = format!("pickup_time,scheduled_time,dropoff_time,passengers,{PLACES}\n");
     for Trip { at_s, from, to, hire_s, party, is_booked } in trips {
-        let [booked, end] = [is_booked.then_some(0), *hire_s]
-            .map(|after_s| after_s.map(|s| time(at_s + s)).unwrap_or_default());
+        let [booked, end] =
+            [is_booked.then_some(0), *hire_s].map(|after_s| after_s.map_or_default(|s| time(at_s + s)));
         writeln!(text, "{},{booked},{end},{party},{},{}", time(*at_s), degrees(*from), degrees(*to)).unwrap();
     }
     firm.write("made.csv", &text);

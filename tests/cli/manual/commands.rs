@@ -203,7 +203,7 @@ fn objection(call: &Call) -> Option<String> {
             None => CommandLine::try_parse_from(&line).err()?,
             Some(parser) => parser.clone().try_get_matches_from(place::joined(line.clone())).err()?,
         };
-        let about = |kind| error.get(kind).map(ToString::to_string).unwrap_or_default();
+        let about = |kind| error.get(kind).map_or_default(ToString::to_string);
         let (argument, value) = (about(ContextKind::InvalidArg), about(ContextKind::InvalidValue));
         let flag = line.iter().position(|word| word.to_str() == argument.split(' ').next());
         match (error.kind(), flag) {

@@ -47,16 +47,11 @@ fn table<const N: usize>(head: [&str; N], rows: impl Iterator<Item = [String; N]
 /// The paragraphs of a help text. An indented or aligned paragraph keeps its lines.
 fn paragraphs(help: Option<&impl ToString>) -> String {
     let block = |text: &str| if text.contains("  ") { format!("```text\n{text}\n```") } else { prose(text) };
-    help.map(ToString::to_string)
-        .unwrap_or_default()
-        .split("\n\n")
-        .map(block)
-        .collect::<Vec<_>>()
-        .join("\n\n")
+    help.map_or_default(ToString::to_string).split("\n\n").map(block).collect::<Vec<_>>().join("\n\n")
 }
 
 fn argument_row(argument: &Arg) -> [String; 2] {
-    let help = argument.get_long_help().or(argument.get_help()).map(ToString::to_string).unwrap_or_default();
+    let help = argument.get_long_help().or(argument.get_help()).map_or_default(ToString::to_string);
     // Flags that set a key of the configuration name variable and default in their help.
     let help = match help.split_once(" [env: ") {
         Some((help, rest)) => format!("{help}. Variable: `{}", rest.replacen(']', "`", 1)),
@@ -81,7 +76,7 @@ fn argument_row(argument: &Arg) -> [String; 2] {
         add("Default", argument.get_default_values().iter().filter_map(|value| value.to_str()).collect());
     }
     add("Variable", argument.get_env().and_then(|name| name.to_str()).into_iter().collect());
-    let short = argument.get_short().map(|letter| format!("`-{letter}`, ")).unwrap_or_default();
+    let short = argument.get_short().map_or_default(|letter| format!("`-{letter}`, "));
     [format!("{short}`{argument}`"), facts.join(". ") + "."]
 }
 
@@ -99,7 +94,7 @@ struct Entry<'a> {
 /// The handwritten list of subcommands, if a command has one.
 fn entries(command: &Command) -> Vec<Entry<'_>> {
     let (mut entries, mut group) = (Vec::new(), String::new());
-    for line in command.get_before_help().map(ToString::to_string).unwrap_or_default().lines() {
+    for line in command.get_before_help().map_or_default(ToString::to_string).lines() {
         match line.strip_prefix("  ").and_then(|entry| entry.split_once(' ')) {
             Some((name, summary)) => entries.push(Entry {
                 group: group.clone(),
@@ -221,9 +216,8 @@ fn the_page_of_settings_is_current() {
         let rows = keys.iter().map(|key| {
             let default = key.path.split('.').fold(&defaults, |section, name| &section[name]);
             let default = if default.is_null() { "not set".to_owned() } else { format!("`{default}`") };
-            let note = |name, value: Option<&str>| {
-                value.map(|value| format!(" {name}: `{value}`.")).unwrap_or_default()
-            };
+            let note =
+                |name, value: Option<&str>| value.map_or_default(|value| format!(" {name}: `{value}`."));
             let meaning = prose(key.doc) + &note("Example", key.example) + &note("Flag", key.flag);
             [format!("`{}`", split(key.path).1), default.replace("\",\"", "\", \""), meaning]
         });

@@ -146,7 +146,7 @@ fn the_driver_gets_the_name_of_the_destination_only_at_boarding() {
     pair.world.run(60_000);
     let known = |pair: &Pair| {
         let notes = pair.notes(Role::Driver);
-        [notes.pickup, notes.drop].map(|label| label.map(|label| label.0).unwrap_or_default())
+        [notes.pickup, notes.drop].map(|label| label.map_or_default(|label| label.0))
     };
     assert_eq!(known(&pair), ["Mannerheimintie 5", ""]);
     pair.board();

@@ -62,7 +62,7 @@ impl Account {
     pub async fn heading(&self) -> Result<Option<(Heading, String)>, Error> {
         self.require_driver()?;
         let now = self.node().now().await?;
-        let name = self.saved_heading().await.as_ref().map(|saved| saved.name.clone()).unwrap_or_default();
+        let name = self.saved_heading().await.as_ref().map_or_default(|saved| saved.name.clone());
         Ok(self.node().heading().await?.filter(|heading| now < heading.until).map(|heading| (heading, name)))
     }
 

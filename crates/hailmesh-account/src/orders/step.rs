@@ -128,7 +128,7 @@ impl Order {
             let has_car = report.view.state.is_open() && report.view.vehicle.is_some();
             (report.view.details.boarding, has_car && !report.has_passenger() && self.trip.is_some())
         };
-        let present = reports.get(&self.ride).map(rank).unwrap_or_default();
+        let present = reports.get(&self.ride).map_or_default(rank);
         if let Some(best) =
             reports.values().max_by_key(|report| rank(report)).filter(|best| rank(best) > present)
         {
@@ -144,7 +144,7 @@ impl Order {
                 self.enter(OrderState::Completed, None);
             }
         } else if is_completed && self.key.is_some() && report.view.agreement.is_some() {
-            let contact = report.view.contact.clone().map(|contact| contact.0).unwrap_or_default();
+            let contact = report.view.contact.clone().map_or_default(|contact| contact.0);
             self.trip = self.trip.take().map(|trip| trip.with_contact(contact));
             let needs_car = self.search(now).is_some() && !self.may_have_left_in_earlier_car(report);
             let state = if needs_car { OrderState::Searching } else { OrderState::Failed };

@@ -64,7 +64,7 @@ struct Version2Order {
 impl From<Version2Order> for Order {
     fn from(Version2Order { mut order, leaving, replaced_ride }: Version2Order) -> Self {
         order.former_rides.extend(replaced_ride.filter(|ride| *ride != order.ride));
-        order.terms = order.trip.as_ref().map(Terms::of).unwrap_or_default();
+        order.terms = order.trip.as_ref().map_or_default(Terms::of);
         order.retry_at = order.retry_at.or(leaving.and(order.id.made()));
         order
     }

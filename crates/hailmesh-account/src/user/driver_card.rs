@@ -54,7 +54,7 @@ impl SavedCard {
         let phone = given(&wanted.phone).map(phone_number).transpose()?;
         let card = PayeeCard {
             code: code.clone().unwrap_or_default(),
-            phone: phone.as_ref().map(|number| number.as_str().to_owned()).unwrap_or_default(),
+            phone: phone.as_ref().map_or_default(|number| number.as_str().to_owned()),
         };
         let mut known = self.card.lock();
         if *known != card {

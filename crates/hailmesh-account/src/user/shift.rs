@@ -108,7 +108,7 @@ impl Shift {
     pub fn starts(&self) -> Vec<Cell> {
         let cell =
             |(lat_e7, lon_e7)| Some(Cell::at(GeoPoint::from_e7(lat_e7, lon_e7).ok()?, START_RESOLUTION));
-        self.file.get().map(|file| file.starts).unwrap_or_default().into_iter().filter_map(cell).collect()
+        self.file.get().map_or_default(|file| file.starts).into_iter().filter_map(cell).collect()
     }
 
     pub(crate) fn set_starts(&self, starts: &[Cell]) -> Result<(), Error> {

@@ -24,7 +24,7 @@ fn name(state: impl Serialize) -> String {
 
 pub(crate) fn booking_json(desk: &DeskClient, own: &OwnBooking) -> BookingJson {
     let (order, answer) = (&own.question.order, own.answer.as_ref().filter(|_| own.refusal.is_none()));
-    let (status, ride) = (answer.map(|it| &it.status), answer.map(|it| it.ride.clone()).unwrap_or_default());
+    let (status, ride) = (answer.map(|it| &it.status), answer.map_or_default(|it| it.ride.clone()));
     let (quote, waiting) =
         (status.map(|it| &it.quote), status.filter(|it| it.state < BookingState::InProgress));
     let sum = |amount: Option<u64>| Some(Money { amount: amount?, currency: quote?.currency.to_string() });
@@ -89,7 +89,7 @@ pub(crate) fn booking_json(desk: &DeskClient, own: &OwnBooking) -> BookingJson {
         live_link: ride.live_link,
         has_receipt: ride.receipt.is_some(),
         pushes: answer.is_some_and(|it| it.pushes),
-        news: answer.map(|_| own.news()).unwrap_or_default(),
+        news: answer.map_or_default(|_| own.news()),
         refusal: own.refusal.clone(),
         desk_silent_since: own.live.silent_since.map(time),
         passenger_text,

@@ -42,7 +42,7 @@ fn settling_step(ride: &RideView) -> Option<NextJson> {
             false => format!("the ride did not take place, for a fee of {total}"),
         }
     };
-    let before = details.corrections.before.map(|sum| format!(" (before: {sum})")).unwrap_or_default();
+    let before = details.corrections.before.map_or_default(|sum| format!(" (before: {sum})"));
     if let Some(ending) = details.corrections.asked.filter(|_| is_listed(PossibleAction::Accept)) {
         return step(
             Some(PossibleAction::Accept),

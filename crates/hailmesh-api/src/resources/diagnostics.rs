@@ -84,8 +84,7 @@ fn checks(status: &NodeStatus) -> Vec<CheckJson> {
 
 /// How others reach the node, and why some connections stay on relays.
 fn reach(status: &NodeStatus) -> String {
-    let why =
-        status.hindrance.map_or_else(String::new, |why| format!("; {why}, so some rides stay on a relay"));
+    let why = status.hindrance.map_or_default(|why| format!("; {why}, so some rides stay on a relay"));
     format!("reachable: {}{why}", status.reachability)
 }
 

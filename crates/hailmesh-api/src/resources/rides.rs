@@ -54,7 +54,7 @@ pub(crate) async fn details(
 ) -> Result<Json<RideDetailsJson>, Problem> {
     let view = view_of(&app, ride).await?;
     let receipt = if view.total.is_some() { app.node.receipt(ride).await? } else { None };
-    let trip = receipt.as_deref().map(Trip::of).unwrap_or_default();
+    let trip = receipt.as_deref().map_or_default(Trip::of);
     Ok(Json(details_json(&view, trip, scope != Scope::Read)))
 }
 

@@ -88,7 +88,7 @@ pub(crate) async fn leave(
 }
 
 fn session_json(session: &Session, own: bool) -> SessionJson {
-    let at = |ms: u64| hailmesh_types::Timestamp::from_millis(ms).map(time).unwrap_or_default();
+    let at = |ms: u64| hailmesh_types::Timestamp::from_millis(ms).map_or_default(time);
     SessionJson {
         id: session.id.clone(),
         scope: session.scope.name().to_owned(),

@@ -27,7 +27,7 @@ impl Row {
             ride_id: ride.ride.to_string(),
             agreement: ride.agreement.map(|id| id.to_string()),
             state: ride.state.name().to_owned(),
-            currency: ride.fare.map(|(_, currency)| currency.to_string()).unwrap_or_default(),
+            currency: ride.fare.map_or_default(|(_, currency)| currency.to_string()),
             total: sum(|earned| earned.total + earned.claimed),
             earned: sum(|earned| earned.total),
             claimed: sum(|earned| earned.claimed),

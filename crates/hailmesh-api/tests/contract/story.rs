@@ -123,7 +123,7 @@ impl<'d> Party<'d> {
         let content_type = kind.split(';').next().unwrap_or("").trim().to_owned();
         let body = if content_type == "text/event-stream" {
             let first = timeout(FIRST_EVENT_TIMEOUT, response.chunk()).await;
-            first.ok().and_then(Result::ok).flatten().map(|bytes| bytes.to_vec()).unwrap_or_default()
+            first.ok().and_then(Result::ok).flatten().map_or_default(|bytes| bytes.to_vec())
         } else {
             response.bytes().await.map_err(|error| format!("a broken answer: {error}"))?.to_vec()
         };
@@ -286,7 +286,7 @@ impl<'d> Party<'d> {
 }
 
 fn text_of(body: &Option<Vec<u8>>) -> String {
-    body.as_deref().map(String::from_utf8_lossy).unwrap_or_default().into_owned()
+    body.as_deref().map_or_default(String::from_utf8_lossy).into_owned()
 }
 
 /// Waits until the rider's book holds a driver.

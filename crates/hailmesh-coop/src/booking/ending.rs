@@ -181,7 +181,7 @@ impl Booking {
         if let Some(report) = self.deciding_report(reports) {
             settlement.basis = self.take_outcome(now, report);
             let account = report.view.account.as_ref();
-            settlement.balance = account.map(|account| account.balance).unwrap_or_default();
+            settlement.balance = account.map_or_default(|account| account.balance);
             settlement.has_payment = account.is_some_and(|account| account.paid().is_some());
         }
         let has_cars = reports.iter().any(had_car);

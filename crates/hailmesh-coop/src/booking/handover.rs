@@ -122,7 +122,7 @@ impl Booking {
             self.set_phase(AttemptPhase::Over);
         }
         if self.status.state.is_over() {
-            self.take_ending(now, report.map(std::slice::from_ref).unwrap_or_default());
+            self.take_ending(now, report.map_or_default(std::slice::from_ref));
             return None;
         }
         let is_missed = time.running_since >= self.deadline.min(self.status.pickup_at + LATE_MAX);

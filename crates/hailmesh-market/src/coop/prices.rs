@@ -129,8 +129,7 @@ impl ClassPrices {
             Some(own) => Cow::Borrowed(&own.periods),
             None => Cow::Owned(
                 coop.filter(|coop| coop.usual.currency == tariff.currency)
-                    .map(|coop| coop.periods_for(tariff))
-                    .unwrap_or_default(),
+                    .map_or_default(|coop| coop.periods_for(tariff)),
             ),
         }
     }

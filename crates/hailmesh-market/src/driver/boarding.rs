@@ -147,7 +147,7 @@ impl Driver {
 
     /// The rider's node has confirmed the boarding, so the lane learns of it, and of the bills since.
     pub(super) fn confirm_boarding(&mut self, shared: &mut MarketMut<'_>, slot: SlotRef) {
-        let bills = shared.rides.agreement(&slot).map(Agreement::completes).unwrap_or_default();
+        let bills = shared.rides.agreement(&slot).map_or_default(Agreement::completes);
         let bills = bills.into_iter().map(|complete| DriverEvent::Complete { complete });
         for event in [DriverEvent::Boarded].into_iter().chain(bills) {
             self.apply(shared, &mut Responder::none(), slot.key, event);

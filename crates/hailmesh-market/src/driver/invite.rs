@@ -77,7 +77,7 @@ impl Driver {
         if engaged || open >= limit || now < self.quiet_until(&shared.rides) {
             return shared.context.set_timer(Timer::Invite, later.max(self.quiet_until(&shared.rides)));
         }
-        let waiting = self.cell().map_or_else(Vec::new, |here| {
+        let waiting = self.cell().map_or_default(|here| {
             self.waiting(shared.view(), here, &self.suited(shared.view(), here, VIEW_MAX))
         });
         let next = waiting.iter().map(|rider| rider.due).filter(|due| *due > now).min();

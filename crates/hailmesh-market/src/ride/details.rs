@@ -133,7 +133,7 @@ impl RidesView<'_> {
             Some(slot) => Some(self.rides.agreements.get(&slot)?),
             None => None,
         };
-        let mut details = agreement.map(Agreement::details).unwrap_or_default();
+        let mut details = agreement.map_or_default(Agreement::details);
         let refusal = entry.refusal.filter(|refusal| now < refusal.until);
         details.is_refused = refusal.is_some();
         details.refused_until = refusal.filter(|refusal| refusal.is_told).map(|refusal| refusal.until);
@@ -172,11 +172,7 @@ impl RidesView<'_> {
         details.objections = if agreement.ended.is_none() {
             agreement.objections(from)
         } else {
-            agreement
-                .account()
-                .claim()
-                .map(|claim| agreement.objections_to_claim(&claim, from))
-                .unwrap_or_default()
+            agreement.account().claim().map_or_default(|claim| agreement.objections_to_claim(&claim, from))
         };
         if !details.objections.is_empty() && self.rides.is_car_in_doubt(agreement, self.context) {
             details.objections.insert(0, Objection::OtherCar);

@@ -168,12 +168,8 @@ impl RidesMut<'_> {
             if waits_at_relay || !self.rides.mail.has_relay() {
                 self.seek_reader(&row);
             }
-            let addrs = self
-                .rides
-                .agreements
-                .get(&row.slot)
-                .map(|agreement| agreement.addrs.clone())
-                .unwrap_or_default();
+            let addrs =
+                self.rides.agreements.get(&row.slot).map_or_default(|agreement| agreement.addrs.clone());
             let frame = self.rides.stored_frame(row.slot, row.kind, &row.bytes, false);
             let about = About::Row(row.statement, row.kind);
             let exchange =

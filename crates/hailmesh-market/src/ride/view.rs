@@ -202,7 +202,7 @@ pub(super) fn view_of(ride: RideId, entry: &Ride, agreement: Option<&Agreement>)
     let had_car = entry.history.iter().any(|step| step.state == RideState::Firm);
     let is_open = entry.role == Role::Rider && entry.state == RideState::Requested && !had_car;
     let account = agreement.filter(|agreement| !agreement.is_ending_unknown()).map(Agreement::account);
-    let sums = agreement.zip(account.as_ref()).map(|(it, account)| sums_of(it, account)).unwrap_or_default();
+    let sums = agreement.zip(account.as_ref()).map_or_default(|(it, account)| sums_of(it, account));
     RideView {
         ride,
         name: entry.request.filter(|_| !is_open).map(|request| request.spoken()),

@@ -39,7 +39,7 @@ impl Evaluation<'_> {
     pub(super) fn admit(&self) -> Survey {
         let want = self.want();
         let max_fare = self.order.max_fare;
-        let silences = self.search.map(|search| search.conducts.silences()).unwrap_or_default();
+        let silences = self.search.map_or_default(|search| search.conducts.silences());
         let shunned: Vec<_> =
             silences.iter().filter(|(_, it)| it.has_vanished).map(|(area, _)| *area).collect();
         let (mut cars, mut explain) = self.find(want.clone(), &shunned);

@@ -31,7 +31,7 @@ impl Rider {
     pub(crate) fn connect_to_best(&mut self, shared: &mut Shared, order: &RideOrder) {
         let survey = rank(shared.view(), &self.experience, shared.context.now(), order, None);
         let Shared { context, peers, offers, .. } = shared;
-        let before = self.quoted_cars.take().map(|quoted| quoted.cars).unwrap_or_default();
+        let before = self.quoted_cars.take().map_or_default(|quoted| quoted.cars);
         let mut cars = best_cars(&survey);
         if let Some(window) = peers.link().slow_start_window(context.now()) {
             cars.truncate(window.max(before.len()));

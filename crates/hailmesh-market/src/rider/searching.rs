@@ -186,8 +186,7 @@ impl Rider {
     pub(super) fn end_asking(&mut self, shared: &mut Shared, ride: RideId) {
         self.withdraw(&mut shared.context, &shared.signing, &mut shared.offers, ride);
         self.dismiss_deciding(&mut shared.market_mut(), ride);
-        let asks =
-            self.searches.get_mut(&ride).map(|search| std::mem::take(&mut search.asks)).unwrap_or_default();
+        let asks = self.searches.get_mut(&ride).map_or_default(|search| std::mem::take(&mut search.asks));
         for request in asks.keys() {
             shared.context.clear_timer(Timer::Ask(*request));
         }

@@ -444,7 +444,7 @@ impl Engine {
         let view = update.ride().and_then(|ride| self.market.ride(ride, now));
         match &update {
             Update::Ride { ride, role, state, reason } => {
-                let reason = reason.as_ref().map(ToString::to_string).unwrap_or_default();
+                let reason = reason.as_ref().map_or_default(ToString::to_string);
                 tracing::info!(%ride, role = role.name(), %state, reason, "ride");
                 let firm = view.as_ref().filter(|_| *state == RideState::Firm);
                 self.metrics.ride(*role, *state, firm.and_then(|view| view.settle_ms));

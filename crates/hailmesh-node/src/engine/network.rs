@@ -77,10 +77,8 @@ impl Link {
         is_driver: bool,
         keeps_ports: bool,
     ) -> Result<Self, net::Error> {
-        let config = net::Config {
-            stored_relays: home.as_ref().map(Home::stored_relays).unwrap_or_default(),
-            ..config
-        };
+        let config =
+            net::Config { stored_relays: home.as_ref().map_or_default(Home::stored_relays), ..config };
         let last_run = home.as_ref().filter(|_| keeps_ports);
         let mut listen =
             last_run.map_or_else(|| config.listen.clone(), |home| home.with_last_ports(&config.listen));

@@ -49,7 +49,7 @@ pub enum ConfigError {
 }
 
 fn did_you_mean(suggestion: Option<&str>) -> String {
-    suggestion.map(|key| format!(": did you mean {key}?")).unwrap_or_default()
+    suggestion.map_or_default(|key| format!(": did you mean {key}?"))
 }
 
 /// The beginning of a user's text, for an error.

@@ -147,7 +147,7 @@ impl TariffSettings {
     /// The [warnings](tariff_warnings) of this tariff.
     #[must_use]
     pub fn warnings(&self) -> Vec<String> {
-        self.as_written().map(tariff_warnings).unwrap_or_default()
+        self.as_written().map_or_default(tariff_warnings)
     }
 
     /// The tariff with the fees that the driver has chosen, even if they are above their bounds.

@@ -151,8 +151,7 @@ fn store(facts: &Facts<'_>) -> Option<Finding> {
 
 fn files(seen: &Observations, now: Timestamp) -> Option<Finding> {
     seen.files.filter(|at| now.millis_since(*at) < FILES_MS)?;
-    let limit =
-        hailmesh_rt::fd_limit::limit().map_or_else(String::new, |limit| format!(" ({limit} are allowed)"));
+    let limit = hailmesh_rt::fd_limit::limit().map_or_default(|limit| format!(" ({limit} are allowed)"));
     Some(Finding::blocking("files", format!("this process has too many open files{limit}"), FILES_HINT))
 }
 

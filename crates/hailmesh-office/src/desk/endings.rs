@@ -184,7 +184,7 @@ impl DeskService {
         self.execute(act, action).await?;
         let ride = self.ride_of(id).await?;
         let view = self.account()?.node().ride(ride).await.map_err(OfficeError::node)?;
-        let corrections = view.map(|view| view.details.corrections).unwrap_or_default();
+        let corrections = view.map_or_default(|view| view.details.corrections);
         let ending =
             corrections.proposed.or(corrections.signed).map(|ending| ProposedEnding::new(ending, false));
         Ok(self.with_desk(|desk| desk.note_clerks_ending(id, ending, None)).await??)

@@ -52,7 +52,7 @@ async fn fail(dir: &Path, write: Option<&str>) {
     let mut raw = SqliteConnectOptions::new().filename(dir.join(STORE_FILE)).connect().await.unwrap();
     let create =
         |write| format!("CREATE TRIGGER fault BEFORE {write} BEGIN SELECT RAISE(ROLLBACK, 'full'); END");
-    let sql = format!("DROP TRIGGER IF EXISTS fault; {}", write.map(create).unwrap_or_default());
+    let sql = format!("DROP TRIGGER IF EXISTS fault; {}", write.map_or_default(create));
     sqlx::raw_sql(AssertSqlSafe(sql)).execute(&mut raw).await.unwrap();
     raw.close().await.unwrap();
 }

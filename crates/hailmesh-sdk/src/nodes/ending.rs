@@ -66,7 +66,7 @@ impl Running {
             claimed: account.and_then(|account| Some(account.claim()?.total)),
             receipt,
             is_corrected: account.is_some_and(|account| account.is_corrected),
-            balance: account.map(|account| account.balance).unwrap_or_default(),
+            balance: account.map_or_default(|account| account.balance),
         })
     }
 

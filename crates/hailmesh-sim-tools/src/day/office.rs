@@ -251,7 +251,7 @@ impl Office {
         let (host, now) = (self.host, cluster.time(self.host));
         self.with_desk(cluster, |desk, _, cluster| {
             for id in desk.ended_in_turn(now) {
-                let rides = desk.get(id).map(Booking::settling_rides).unwrap_or_default();
+                let rides = desk.get(id).map_or_default(Booking::settling_rides);
                 let reports: Vec<_> =
                     rides.into_iter().filter_map(|ride| report(cluster, host, ride)).collect();
                 desk.follow_ending(now, id, &reports);

@@ -249,7 +249,7 @@ impl Passenger {
         self.note(now, &booking);
         let view = booking.ride().and_then(|ride| cluster.ride(office.host, ride));
         view.iter().for_each(|view| agree_to_bill(cluster, office.host, view));
-        let (name, secret) = view.map(|view| (view.name, view.boarding_secret)).unwrap_or_default();
+        let (name, secret) = view.map_or_default(|view| (view.name, view.boarding_secret));
         self.ride_name = name.or(self.ride_name.take());
         let state = booking.status.state;
         let is_told = if is_app {

@@ -258,10 +258,9 @@ impl Answer {
             text += &match other.cars {
                 Some(cars) if self.searched => format!(" {who} needs {cars}."),
                 Some(cars) => format!(" {who} does so with {cars}."),
-                None => format!(
-                    " {who} reaches {} of 100 at best.",
-                    other.chosen().map(Tried::spread).unwrap_or_default()
-                ),
+                None => {
+                    format!(" {who} reaches {} of 100 at best.", other.chosen().map_or_default(Tried::spread))
+                }
             };
         }
         text

@@ -186,8 +186,7 @@ fn text_table(page: &mut String, [title, legend]: [&str; 2], columns: &[&str], r
 
 fn settings(page: &mut String, report: &Report) {
     let summary = &report.summary;
-    let rss =
-        summary.peak_rss_mib.map_or_else(String::new, |mib| format!(", {mib:.0} MiB of memory at most"));
+    let rss = summary.peak_rss_mib.map_or_default(|mib| format!(", {mib:.0} MiB of memory at most"));
     let _ = writeln!(
         page,
         "<h2>Settings</h2>\n<pre><code>{}</code></pre>\n<p>{} requests. {} runs took {:.1} s{rss}.</p>\n<table class=\"settings\">",

@@ -19,7 +19,7 @@ pub fn markdown(
 ) -> String {
     let summary = &report.summary;
     let mut text = String::new();
-    let rss = summary.peak_rss_mib.map_or_else(String::new, |mib| format!(", {mib:.0} MiB at most"));
+    let rss = summary.peak_rss_mib.map_or_default(|mib| format!(", {mib:.0} MiB at most"));
     // Writing to a String cannot fail.
     let _ = write!(text, "# {}\n\n", plain(&summary.scenario));
     let opening =

@@ -22,7 +22,7 @@ pub fn verdict(summary: &Summary) -> String {
         } else {
             format!("a dispatcher ({policy}) serves")
         };
-        let wait = wait.map(|wait| format!(" after a mean wait of {wait} s")).unwrap_or_default();
+        let wait = wait.map_or_default(|wait| format!(" after a mean wait of {wait} s"));
         format!("{who} {} %{wait}", served.as_deref().unwrap_or("0"))
     };
     let clauses: Vec<String> = policies.iter().map(clause).collect();

@@ -34,7 +34,7 @@ impl Instant {
     }
 
     pub(super) fn written(self, format: &str) -> String {
-        self.local().map(|at| at.strftime(format).to_string()).unwrap_or_default()
+        self.local().map_or_default(|at| at.strftime(format).to_string())
     }
 
     pub(super) const fn full_hour(self) -> Self {

@@ -71,12 +71,11 @@ impl RecordedTrips {
         let fit = self.read.trips.first().and_then(|first| {
             let since =
                 self.start_of(first, zone).filter(|_| self.read.clock.is_absolute(first.timing.wanted));
-            let local_clock = since.map(|_| vec![(0, 0)]).unwrap_or_default();
+            let local_clock = since.map_or_default(|_| vec![(0, 0)]);
             let town = TimeModel::around(first.request.from).with_utc_offsets(local_clock);
             let fit = Fit::of(&town, samples.clone(), days_off)?;
             suggested = fit.model.as_ref().and_then(|model| other_days_off(model, &samples));
-            let offsets =
-                since.map(|since| utc_offsets(zone, since, now + CLOCK_HORIZON)).unwrap_or_default();
+            let offsets = since.map_or_default(|since| utc_offsets(zone, since, now + CLOCK_HORIZON));
             Some(Fit { model: fit.model.map(|model| model.with_utc_offsets(offsets)), ..fit })
         });
         self.read.say_rows_used(!untimed.is_empty() || fit.is_none());

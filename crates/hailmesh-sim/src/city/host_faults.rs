@@ -199,11 +199,9 @@ impl Host {
             self.topics = left;
             return;
         }
-        let peers: Vec<(PeerKey, u32)> = self
-            .host_faults
-            .as_ref()
-            .map(|host_faults| host_faults.peers.iter().map(|(peer, host)| (*peer, *host)).collect())
-            .unwrap_or_default();
+        let peers: Vec<(PeerKey, u32)> = self.host_faults.as_ref().map_or_default(|host_faults| {
+            host_faults.peers.iter().map(|(peer, host)| (*peer, *host)).collect()
+        });
         for (peer, host) in peers {
             self.on_connected(shared, at_ms, peer, host);
         }

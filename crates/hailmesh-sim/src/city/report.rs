@@ -313,15 +313,15 @@ impl Report {
                 .get(ride.request as usize)
                 .map_or_else(|| ride.request.to_string(), |id| cell(id));
             let [fare, receipt_fare] = [self.route_fare(ride.request), self.fare(ride.request)]
-                .map(|fare| fare.map(Money::number).unwrap_or_default());
+                .map(|fare| fare.map_or_default(Money::number));
             let trip = &self.scenario.requests[ride.request as usize];
             let [from, to] =
                 [trip.from, trip.to].map(|place| format!("{:.6},{:.6}", place.lat(), place.lon()));
-            let car = ride.vehicle.and_then(vehicle_id).map(|id| cell(id)).unwrap_or_default();
+            let car = ride.vehicle.and_then(vehicle_id).map_or_default(|id| cell(id));
             let nodes = [ride.set_out, Some(ride.from), Some(ride.to)]
                 .map(|at| at.and_then(node).unwrap_or_default());
             let name = &self.name;
-            let time = ids.times.get(ride.request as usize).map(|time| cell(time)).unwrap_or_default();
+            let time = ids.times.get(ride.request as usize).map_or_default(|time| cell(time));
             let nodes = nodes.join(",");
             let reason = reason.map_or("", Reason::name);
             // Writing to a String cannot fail.

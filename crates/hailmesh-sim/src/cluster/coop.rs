@@ -25,7 +25,7 @@ impl Cluster {
     /// What a node knows of its co-op. Nothing while the host is down.
     #[must_use]
     pub fn coop_view(&self, name: Name) -> CoopView {
-        self.hosts[name].market.as_ref().map(|market| market.coop_view(self.time(name))).unwrap_or_default()
+        self.hosts[name].market.as_ref().map_or_default(|market| market.coop_view(self.time(name)))
     }
 
     /// The identity key of a host, for which an issuer vouches.

@@ -237,7 +237,7 @@ impl Cluster {
     pub fn execute(&mut self, name: Name, action: impl Into<Action>) -> Result<Response, Refusal> {
         let now = self.time(name);
         let action = action.into();
-        let text = self.log.as_ref().map(|_| format!("{action:?}")).unwrap_or_default();
+        let text = self.log.as_ref().map_or_default(|_| format!("{action:?}"));
         let answer = self.hosts[name].market.as_mut().ok_or(Refusal::ShuttingDown)?.execute(now, action);
         let word = text.split(['(', ' ']).next().unwrap_or_default();
         self.note(|| match &answer {
@@ -271,7 +271,7 @@ impl Cluster {
     #[must_use]
     pub fn rides(&self, name: Name) -> Vec<RideView> {
         let market = self.hosts[name].market.as_ref();
-        market.map(|market| market.rides(self.time(name))).unwrap_or_default()
+        market.map_or_default(|market| market.rides(self.time(name)))
     }
 
     /// Carries out what a marketplace asks for, until it asks for nothing more.
@@ -390,10 +390,7 @@ impl Cluster {
         match &event {
             Update::Ride { ride, state, reason, .. } => {
                 self.note(|| {
-                    format!(
-                        "{name} ride is {state} {}",
-                        reason.as_ref().map(ToString::to_string).unwrap_or_default()
-                    )
+                    format!("{name} ride is {state} {}", reason.as_ref().map_or_default(ToString::to_string))
                 });
                 if matches!(state, RideState::Firm | RideState::Committed) {
                     self.check_receipt(name, *ride);

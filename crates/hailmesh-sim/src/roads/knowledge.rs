@@ -89,7 +89,7 @@ impl Roads {
     pub(crate) fn pickup_finder(&self) -> impl Fn(GeoPoint) -> GeoPoint {
         let speed_kmh = hailmesh_market::Config::default().speed_kmh;
         let map = self.map.as_deref().map(|map| hailmesh_roads::Roads::new(map.clone(), speed_kmh));
-        let mut kerbs = map.map(|map| map.downtown(f64::INFINITY)).unwrap_or_default();
+        let mut kerbs = map.map_or_default(|map| map.downtown(f64::INFINITY));
         kerbs.retain(|kerb| self.point(self.snap(*kerb)) == *kerb);
         kerbs.sort_unstable();
         let snap = (!kerbs.is_empty()).then(|| Snap::new(&kerbs));

@@ -108,7 +108,7 @@ fn plain(text: &str, mark: DecimalMark) -> Option<String> {
             return None;
         }
     }
-    let fraction = fraction.map(|digits| format!(".{digits}")).unwrap_or_default();
+    let fraction = fraction.map_or_default(|digits| format!(".{digits}"));
     let plain = format!("{sign}{}{fraction}", groups.concat());
     plain.parse::<f64>().is_ok().then_some(plain)
 }

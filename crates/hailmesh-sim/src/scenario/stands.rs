@@ -69,7 +69,7 @@ fn is_near(scenario: &Scenario, stand: Junction, trip: &TripRequest) -> bool {
 /// The middles of one district for each car, found by cutting the pickups across their longer side again and again.
 fn districts(pickups: &mut [TripRequest], cars: usize) -> Vec<Junction> {
     if cars < 2 || pickups.len() < DIVIDED_PICKUPS_MIN {
-        return middle(pickups).map_or_else(Vec::new, |stand| vec![stand; cars]);
+        return middle(pickups).map_or_default(|stand| vec![stand; cars]);
     }
     let quarter = pickups.len() / 4;
     let spread = |sorted: &[TripRequest], degrees: fn(&TripRequest) -> f64| {

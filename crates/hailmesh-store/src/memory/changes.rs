@@ -63,7 +63,7 @@ impl Memory {
 
     /// The rows that have changed since the last call, each with its content unless it is gone.
     pub(crate) fn take_changes(&mut self) -> Vec<(Row, Option<Content>)> {
-        let changed = self.changed.as_mut().map(std::mem::take).unwrap_or_default();
+        let changed = self.changed.as_mut().map_or_default(std::mem::take);
         changed.into_iter().map(|row| (row, self.content(row))).collect()
     }
 

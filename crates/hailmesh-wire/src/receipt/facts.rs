@@ -149,7 +149,7 @@ pub(super) fn facts(
         completed: asked.is_some(),
         cosigned: parts.cosign.is_some(),
         asked,
-        items: bill.map_or_else(Vec::new, |bill| bill.items.clone()),
+        items: bill.map_or_default(|bill| bill.items.clone()),
         bill: bill.map(|bill| BillParts::new(bill, fare, (!is_by_taximeter).then_some(kind))),
         waited: bill.map_or(Duration::ZERO, |bill| bill.wait),
         total: parts.cosign.as_ref().map(|cosign| cosign.body().total),

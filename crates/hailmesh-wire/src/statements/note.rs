@@ -295,7 +295,7 @@ impl NoteContent {
             Self::Correction(note) => note.encode(),
             Self::Passenger(state) => vec![state.code()],
             Self::PushToken(token) => token.encode(),
-            Self::LiveLink(link) => link.as_ref().map(LiveLink::encode).unwrap_or_default(),
+            Self::LiveLink(link) => link.as_ref().map_or_default(LiveLink::encode),
         };
         (self.content_type(), bytes)
     }

@@ -170,7 +170,7 @@ fn print(route: &ItineraryJson, out: Output) -> Result<(), Failure> {
         return out.document(route);
     }
     let state = route.change.as_ref().map_or("lapsed", |change| &change.state);
-    let total = route.total.as_ref().map(|total| output::fare(total, route.taximeter)).unwrap_or_default();
+    let total = route.total.as_ref().map_or_default(|total| output::fare(total, route.taximeter));
     out.line(format!(
         "the change is {state}: the ride goes {} for {total}",
         way(ahead(route), route.to.as_ref())

@@ -45,7 +45,7 @@ fn row(car: &CarJson) -> Vec<String> {
     let vehicle = car.offer.as_ref().and_then(|offer| offer.vehicle.as_ref());
     vec![
         car.car.clone(),
-        vehicle.map(|vehicle| output::theirs(&vehicle.plate)).unwrap_or_default(),
+        vehicle.map_or_default(|vehicle| output::theirs(&vehicle.plate)),
         car.state.clone(),
         car.position_age_ms.map_or_else(|| "none".to_owned(), |ms| format!("{} ago", output::span(ms))),
         if car.offer.is_some() { car.open_rides.len().to_string() } else { "unknown".to_owned() },

@@ -266,7 +266,7 @@ impl<'a> NodeLaunch<'a> {
                 return Err(failure);
             }
         };
-        let desk_routes = desk.as_ref().map(DeskService::routes).unwrap_or_default();
+        let desk_routes = desk.as_ref().map_or_default(DeskService::routes);
         let starting = desk.map(|desk| {
             let (settings, home) = (self.settings.clone(), home.dir().join(DESK_FOLDER));
             DeskLaunch { desk, relay: node.clone(), settings, home }.start()

@@ -150,7 +150,7 @@ fn prices_in_words(tariff: &TariffChangeJson) -> String {
             output::money(&Money { amount: minor.unwrap_or_default().into(), currency: currency.clone() })
         });
     let surge = tariff.surge.filter(|surge| *surge != 1_000);
-    let surge = surge.map_or_else(String::new, |surge| format!(", times {}", f64::from(surge) / 1_000.0));
+    let surge = surge.map_or_default(|surge| format!(", times {}", f64::from(surge) / 1_000.0));
     let waiting =
         if wait_per_min == per_min { String::new() } else { format!(", waiting {wait_per_min} per min") };
     format!("{base} + {per_km} per km + {per_min} per min{surge}, at least {minimum}{waiting}")

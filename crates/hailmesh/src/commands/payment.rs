@@ -105,7 +105,7 @@ pub(super) async fn post(
 pub(super) fn movements(account: &AccountJson) -> impl Iterator<Item = (&'static str, String)> {
     account.movements.iter().map(|MovementJson { kind, sum, method, signers, .. }| {
         let name = if kind == MovementKind::Refund.name() { "given back" } else { "received" };
-        let method = method.as_ref().map(|method| format!(" by {method}")).unwrap_or_default();
+        let method = method.as_ref().map_or_default(|method| format!(" by {method}"));
         let who = if signers == Signers::Both.name() { "say both" } else { "says the driver" };
         (name, format!("{}{method}, {who}", output::money(sum)))
     })

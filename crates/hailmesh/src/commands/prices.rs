@@ -236,7 +236,7 @@ impl Schedule {
 
     fn print(&self, out: Output) -> Result<(), Failure> {
         let currency = self.usual.currency;
-        let zone = self.zone.as_ref().map(|zone| format!("; time zone: {zone}")).unwrap_or_default();
+        let zone = self.zone.as_ref().map_or_default(|zone| format!("; time zone: {zone}"));
         out.line(format!("{}, in {currency}{zone}", self.class))?;
         let row = |Stretch { day, minutes, period }| {
             let [from, to] = minutes.map(clock);

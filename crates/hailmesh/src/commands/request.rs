@@ -380,8 +380,8 @@ async fn firm(node: &Client, ride: &RideJson, out: Output) -> Result<(), Failure
     let most = if ride.drop.is_none() && !ride.taximeter { "by the meter, at most " } else { "" };
     let fare = output::fare_of(ride).unwrap_or_else(|| "metered".to_owned());
     let fare = output::with_period(fare, ride.period.as_deref());
-    let eta = eta_ms.map_or_else(String::new, |ms| format!(", there in {}", eta(ms)));
-    let took = ride.settle_ms.map_or_else(String::new, |ms| format!(", agreed in {ms} ms"));
+    let eta = eta_ms.map_or_default(|ms| format!(", there in {}", eta(ms)));
+    let took = ride.settle_ms.map_or_default(|ms| format!(", agreed in {ms} ms"));
     out.line(format!("ride {} is confirmed: {most}{fare}{eta}{took}", called(summary)))?;
     if ride.finishing_another_ride {
         out.line(super::ride_words::FINISHING)?;

@@ -114,8 +114,7 @@ pub(super) async fn run(homes: &Homes, action: RideCommand, out: Output) -> Resu
             };
             let (extra, discount) = (sum("--extra", extra)?, sum("--discount", discount)?);
             let figures = CompleteJson { dist_m: distance, ride_time_ms, extra, discount };
-            let meter =
-                sum("--meter", reading.meter)?.map(|meter| format!("?meter={meter}")).unwrap_or_default();
+            let meter = sum("--meter", reading.meter)?.map_or_default(|meter| format!("?meter={meter}"));
             let after = post_sum(&found, &format!("complete{meter}"), &figures, reading.sure).await?;
             print_step(&found, "complete", &after, out).await?;
         }
@@ -260,8 +259,7 @@ async fn accept(
             if is_more || claim.is_some() {
                 let objections = objections(&before, &details(&found.node, &found.ride.ride_id).await?);
                 let car = before.vehicle.as_ref().filter(|car| !car.plate.is_empty());
-                let car =
-                    car.map(|car| format!(" for car {}", output::theirs(&car.plate))).unwrap_or_default();
+                let car = car.map_or_default(|car| format!(" for car {}", output::theirs(&car.plate)));
                 let question = format!("pay {}{car}?", output::money(bill));
                 if !confirm(&[objections, vec![question]].concat().join("; "))? {
                     let command = if claim.is_some() { "dispute" } else { "decline" };
@@ -347,7 +345,7 @@ async fn cancel(homes: &Homes, ride: &RideIdArg, agreed: Option<&str>, out: Outp
     if before.summary.role() == Some(Role::Rider) && before.summary.state() == Some(RideState::Requested) {
         return out.line("your node has stopped looking for a car; you owe nothing");
     }
-    let cost = after.summary.cost.as_ref().map_or_else(String::new, |cost| match cost.amount {
+    let cost = after.summary.cost.as_ref().map_or_default(|cost| match cost.amount {
         0 => ", and costs nothing".to_owned(),
         _ => format!(", and costs {}", output::money(cost)),
     });

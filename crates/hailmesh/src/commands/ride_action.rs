@@ -111,7 +111,7 @@ pub(super) async fn print_step(
         && let Some(total) = &after.total
     {
         let items = details(&found.node, &found.ride.ride_id).await?.bill.as_ref().and_then(bill_items);
-        let items = items.map(|items| format!(" ({items})")).unwrap_or_default();
+        let items = items.map_or_default(|items| format!(" ({items})"));
         out.remark(format!("your bill is {}{items}", output::money(total)));
     } else if after.corrected && is_answer {
         out.remark(format!("its cost is {}", cost(&after.summary, after.price.as_ref())));

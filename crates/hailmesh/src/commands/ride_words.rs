@@ -28,7 +28,7 @@ pub(super) fn state(ride: &RideSummary) -> String {
 
 /// A state as text, with the side that cancelled.
 pub(super) fn state_in_words(state: &str, cancelled_by: Option<&str>) -> String {
-    let by = cancelled_by.map_or_else(String::new, |side| format!(" by the {side}"));
+    let by = cancelled_by.map_or_default(|side| format!(" by the {side}"));
     let state = match state {
         "firm" => "confirmed",
         "arrived" => "at the pickup",

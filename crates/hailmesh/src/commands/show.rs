@@ -150,7 +150,7 @@ pub(super) async fn run(found: &SelectedRide, out: Output) -> Result<(), Failure
     add("possible now", Some(commands_for(&details.actions)));
     output::fields(out, lines)?;
     for step in &ride.history {
-        let reason = step.reason.as_ref().map_or_else(String::new, |reason| format!(" ({reason})"));
+        let reason = step.reason.as_ref().map_or_default(|reason| format!(" ({reason})"));
         let state = state_in_words(&step.state, None);
         out.line(format!("  {} {state}{reason}", output::dated_clock(&step.at)))?;
     }

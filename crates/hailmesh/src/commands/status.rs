@@ -82,8 +82,7 @@ pub(super) async fn run(homes: &Homes, out: Output) -> Result<Exit, Failure> {
         lines.push(("position", format!("about {:.4},{:.4}", centre.lat(), centre.lon())));
     }
     if let Some(own) = &state.offer {
-        let terms =
-            own.profile.as_ref().map(|profile| offer::in_force(profile, &periods)).unwrap_or_default();
+        let terms = own.profile.as_ref().map_or_default(|profile| offer::in_force(profile, &periods));
         lines.push((
             "own offer",
             format!("{terms} (published {})", output::clock(own.issued.as_deref().unwrap_or_default())),
@@ -140,7 +139,7 @@ pub(super) fn position(state: &StateJson) -> Option<GeoPoint> {
 async fn ride_line(node: &Client, ride: &RideSummary) -> String {
     let whole: Option<RideJson> = node.get(&format!("/v1/rides/{}", ride.ride_id)).await.ok();
     let fare = whole.as_ref().and_then(output::fare_of);
-    let fare = fare.map_or_else(String::new, |fare| format!(", {fare}"));
+    let fare = fare.map_or_default(|fare| format!(", {fare}"));
     format!("{} is {}{fare}", called(ride), state(ride))
 }
 

@@ -352,7 +352,7 @@ impl<'a> Street<'a> {
             _ => {}
         }
         for driver in DRIVERS {
-            for action in self.screen(person, driver).map(|screen| screen.actions).unwrap_or_default() {
+            for action in self.screen(person, driver).map_or_default(|screen| screen.actions) {
                 let entries: &[Typed] = match action.name() {
                     "board" if driver == Person::SecondDriver => &[Typed::MistypedCode, Typed::EarlierCode],
                     "board" => &[Typed::MistypedCode],

@@ -107,7 +107,7 @@ impl FleetJournal {
     }
 
     pub(super) async fn cursor(&self, car: &str) -> Result<Cursor, Error> {
-        Ok(self.lock().await?.header.cars.get(car).map(|car| car.cursor.clone()).unwrap_or_default())
+        Ok(self.lock().await?.header.cars.get(car).map_or_default(|car| car.cursor.clone()))
     }
 
     pub(super) async fn set_in_service(&self, car: &str, in_service: bool) -> Result<(), Error> {

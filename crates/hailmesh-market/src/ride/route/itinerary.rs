@@ -48,7 +48,7 @@ impl Agreement {
         let (in_force, progress) = (self.change_in_force(), self.progress());
         let behind = in_force.and_then(|change| self.path_to(change.terms.after));
         Itinerary {
-            earlier_stops: behind.map(|path| path.stops).unwrap_or_default(),
+            earlier_stops: behind.map_or_default(|path| path.stops),
             stops: if in_force.is_some() { self.stops().len() } else { self.request.body().ext.stop_count() },
             via: self.stops().to_vec(),
             passed: progress.passed.into(),
@@ -76,7 +76,7 @@ impl Agreement {
         ChangeView {
             number: last.terms.number,
             state,
-            via: last.places.as_ref().map(|places| places.via.clone()).unwrap_or_default(),
+            via: last.places.as_ref().map_or_default(|places| places.via.clone()),
             to: last.places.as_ref().map(|places| places.to.clone()),
             total: self.money(last.terms.total),
             before: self.money(before.map_or(self.bound.fare, |change| change.terms.total)),

@@ -48,7 +48,7 @@ fn parse(path: PathBuf, text: &str) -> Result<(layers::File, WrittenPeriods), Co
     let periods = has_periods.then(|| toml::from_str::<Periods>(text)).transpose();
     let periods =
         periods.map_err(|error| refuse(error.span().map_or(0, |span| span.start), error.message()))?;
-    let list = periods.map(|periods| periods.driver.periods).unwrap_or_default();
+    let list = periods.map_or_default(|periods| periods.driver.periods);
     Ok((layers::File { path, table }, WrittenPeriods { text: text.to_owned(), list }))
 }
 

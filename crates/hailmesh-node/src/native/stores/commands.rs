@@ -41,7 +41,7 @@ pub struct ClearedStore {
 }
 
 pub(super) fn earlier_notice(name: &str, error: Option<&Error>) -> String {
-    let why = error.map(|error| format!(" ({error})")).unwrap_or_default();
+    let why = error.map_or_default(|error| format!(" ({error})"));
     format!(
         "the earlier store {name} may still hold rides and contact details{why}: make it reachable, with PGPASSWORD \
          for a server, and run `hailmesh store clear`; if it is lost for good, run `hailmesh store forget`"

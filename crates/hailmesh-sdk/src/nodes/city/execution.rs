@@ -95,7 +95,7 @@ impl Execution {
             Err(panic) => Some(Abort::Panic(panic)),
         };
         let stories = run.stories_in_question();
-        let strikes = injector.map(|injector| injector.strikes).unwrap_or_default();
+        let strikes = injector.map_or_default(|injector| injector.strikes);
         Self { abort, is_stalled, panics, report: run.finish(), report_checks, stories, strikes, replay_dir }
     }
 

@@ -34,5 +34,5 @@ pub(super) fn during<T>(is_quiet: bool, run: impl FnOnce() -> T) -> (T, Vec<Stri
     });
     CAPTURE.set(Some(Capture { is_quiet, messages: Vec::new() }));
     let result = run();
-    (result, CAPTURE.take().map(|capture| capture.messages).unwrap_or_default())
+    (result, CAPTURE.take().map_or_default(|capture| capture.messages))
 }

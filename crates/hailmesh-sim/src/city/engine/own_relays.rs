@@ -30,7 +30,7 @@ impl Engine {
         if self.shared.relays.len() <= CHOSEN_RELAYS {
             return self.shared.relays.iter().map(|relay| relay.key).collect();
         }
-        self.own_relays.get(&host).map(|own| own.kept.clone()).unwrap_or_default()
+        self.own_relays.get(&host).map_or_default(|own| own.kept.clone())
     }
 
     /// Whether a circuit has to wait for a connection to the other side's relay.

@@ -47,7 +47,7 @@ impl Engine {
                 .iter_mut()
                 .flat_map(|shard| std::mem::take(&mut shard.first_car_ms))
                 .collect(),
-            losses: self.service.as_ref().map(|log| log.checks.losses.clone()).unwrap_or_default(),
+            losses: self.service.as_ref().map_or_default(|log| log.checks.losses.clone()),
             service_faults: self.service.take().map(|log| log.checks.violations),
             seed: shared.seed,
             run: self.finish(shards),

@@ -55,7 +55,7 @@ impl Engine {
             let is_unsettled = (of_rider != *of_driver || missed_sum.is_some())
                 && self.can_meet(shards, agreement, *car, rider);
             if let Some(log) = self.service.as_mut().filter(|_| is_unsettled) {
-                let truth = missed_sum.map(|truth| format!(", against {truth:?}")).unwrap_or_default();
+                let truth = missed_sum.map_or_default(|truth| format!(", against {truth:?}"));
                 let what = format!("shows {of_rider:?}, and car {car} {of_driver:?}{truth}");
                 log.checks.fail(self.end_ms, "settled", rider, &what);
             }

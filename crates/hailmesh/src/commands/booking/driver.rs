@@ -216,6 +216,6 @@ fn area(area: &WaypointJson) -> String {
 }
 
 fn length(booking: &OpenBookingJson) -> String {
-    let stops = stop_count(booking.stops).map(|stops| format!(", {stops}")).unwrap_or_default();
+    let stops = stop_count(booking.stops).map_or_default(|stops| format!(", {stops}"));
     format!("{}{stops}", output::distance(booking.dist_m.into()))
 }

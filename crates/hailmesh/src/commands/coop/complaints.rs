@@ -49,11 +49,11 @@ pub(super) async fn closed(office: &Office, page: u32, out: Output) -> Result<()
 }
 
 fn print(complaint: &Filed, plate: Option<&str>, out: Output) -> Result<(), Failure> {
-    let who = [complaint.member.to_string(), theirs(&complaint.name), plate.map(theirs).unwrap_or_default()];
+    let who = [complaint.member.to_string(), theirs(&complaint.name), plate.map_or_default(theirs)];
     let who: Vec<_> = who.into_iter().filter(|part| !part.is_empty()).collect();
     let total = complaint.total.as_deref().unwrap_or("no final fare");
     let corrected = if complaint.corrected { ", corrected" } else { "" };
-    let balance = complaint.balance.in_words(None).map(|words| format!(", {words}")).unwrap_or_default();
+    let balance = complaint.balance.in_words(None).map_or_default(|words| format!(", {words}"));
     let fields = vec![
         ("complaint", format!("{}, of {}", complaint.id, local(complaint.at))),
         ("member", who.join(", ")),

@@ -207,7 +207,7 @@ fn print(member: &Member, out: Output) -> Result<(), Failure> {
     let mut fields = vec![
         ("serial", member.serial.to_string()),
         ("state", state(member).to_owned()),
-        ("reason", member.reason.as_deref().map(theirs).unwrap_or_default()),
+        ("reason", member.reason.as_deref().map_or_default(theirs)),
         ("name", theirs(&member.name)),
         ("vehicle", format!("{}, {}", member.vehicle.class, vehicle(&member.vehicle))),
         ("licence", format!("{}, until {}", theirs(&member.licence), member.licence_ends)),

@@ -137,7 +137,7 @@ impl Report<'_> {
             out.remark(format!("members without a ride in these files: {without} of {}", self.members.len()));
         }
         for Fault { file, line, why } in &self.faults {
-            let line = line.map_or_else(String::new, |line| format!(", line {line}"));
+            let line = line.map_or_default(|line| format!(", line {line}"));
             output::say(one_line(&format!("{file}{line}: {why}")));
         }
         Ok(())

@@ -86,8 +86,8 @@ pub(super) async fn audit(office: &Office, args: &AuditArgs, out: Output) -> Res
             local(entry.at),
             entry.actor.clone(),
             entry.action.replace('_', " ") + &times,
-            entry.serial.map(|serial| serial.to_string()).unwrap_or_default(),
-            entry.name.as_deref().map(theirs).unwrap_or_default(),
+            entry.serial.map_or_default(|serial| serial.to_string()),
+            entry.name.as_deref().map_or_default(theirs),
             theirs(&entry.detail),
         ]
     };

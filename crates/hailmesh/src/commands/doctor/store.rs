@@ -28,7 +28,7 @@ pub(super) async fn examine(
     let named: Result<StoreUrl, _> = settings.store_url(Some(dir)).parse();
     let report = home_with_key(dir).zip(named.as_ref().ok()).map(|(home, named)| home.store_report(named));
     let (own, warnings) = match report.transpose() {
-        Ok(report) => report.map(|report| (report.store, report.warnings)).unwrap_or_default(),
+        Ok(report) => report.map_or_default(|report| (report.store, report.warnings)),
         Err(error) => {
             return checks.push(bad(
                 "store",

@@ -209,7 +209,7 @@ pub(super) fn certificate(state: &CertificateState) -> Check {
     } else {
         "replace its files; the relay uses the new ones at once"
     };
-    let why = state.problem.as_ref().map_or_else(String::new, |why| format!(": {why}"));
+    let why = state.problem.as_ref().map_or_default(|why| format!(": {why}"));
     let Some(Validity { from, until, .. }) = state.validity else {
         let hint = if state.is_automatic && why.is_empty() { "the relay is ordering one" } else { hint };
         return Check::failed(CHECK_NAME, format!("the site has none{why}"), hint).quiet();

@@ -123,7 +123,7 @@ fn report(
         let good = format!("{:.0} %", 100.0 * good_share);
         vec![name.to_owned(), format!("{median_error_s:.0} s"), format!("{mean_error_s:.0} s"), good]
     };
-    let days_off = fit.model.as_ref().and_then(TimeModel::days_off).map(names).unwrap_or_default();
+    let days_off = fit.model.as_ref().and_then(TimeModel::days_off).map_or_default(names);
     if out.json {
         out.document(&serde_json::json!({
             "trips": fit.trips, "before": fit.before, "after": fit.after, "fitted": fit.model.is_some(),

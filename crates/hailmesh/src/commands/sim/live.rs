@@ -87,7 +87,7 @@ pub(super) async fn run(args: &SimLiveArgs, out: Output) -> Result<Exit, Failure
         signals.next().await;
         std::process::exit(Exit::Interrupted as i32);
     });
-    let links = args.latency.map(|latency| format!(", {latency} a link")).unwrap_or_default();
+    let links = args.latency.map_or_default(|latency| format!(", {latency} a link"));
     out.remark(format!("{} real nodes on loopback{links}, of which {riders} are riders", args.nodes));
     let before = machine::rss_mib();
     let (mut mesh_ready_s, mut completed) = (0.0, 0);
@@ -127,7 +127,7 @@ pub(super) async fn run(args: &SimLiveArgs, out: Output) -> Result<Exit, Failure
             args.nodes,
             args.rides,
             args.seed,
-            args.latency.map(|latency| format!(" --latency {latency}")).unwrap_or_default()
+            args.latency.map_or_default(|latency| format!(" --latency {latency}"))
         )));
     }
     Ok(if report.rides_completed < args.rides { Exit::Interrupted } else { Exit::Ok })

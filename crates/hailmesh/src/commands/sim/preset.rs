@@ -261,7 +261,7 @@ impl Setup {
             None => {}
         }
         let offer_to = self.offer_to.filter(|_| policies != ["p2p"]);
-        line + &offer_to.map(|most| format!(" --offer-to {most}")).unwrap_or_default()
+        line + &offer_to.map_or_default(|most| format!(" --offer-to {most}"))
     }
 }
 

@@ -49,7 +49,7 @@ fn conditions(conditions: &Conditions) -> String {
     add("acceptance", conditions.acceptance.to_string(), conditions.acceptance >= 1.0);
     add("follow", conditions.follow.to_string(), conditions.follow == 0.5);
     add("breaks", conditions.breaks.to_string(), conditions.breaks <= 0.0);
-    let level = |level: Option<u8>| level.map(|level| level.to_string()).unwrap_or_default();
+    let level = |level: Option<u8>| level.map_or_default(|level| level.to_string());
     add("precision", level(conditions.precision), conditions.precision.is_none());
     add("rider-precision", level(conditions.rider_precision), conditions.rider_precision.is_none());
     add("signatures", "real".to_owned(), conditions.signatures == Signatures::StandIn);

@@ -27,7 +27,7 @@ pub(super) fn run(args: &SimReportArgs, out: Output) -> Result<Exit, Failure> {
             error.column()
         ))
     })?;
-    let beside = path.parent().map(std::path::Path::to_path_buf).unwrap_or_default();
+    let beside = path.parent().map_or_default(std::path::Path::to_path_buf);
     let folder = args.out.clone().unwrap_or(beside);
     Folder::create(&folder)?.finish(&report, &drivers)?;
     show(&report, &drivers, out)?;

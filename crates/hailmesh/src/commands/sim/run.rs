@@ -165,7 +165,7 @@ fn illustrate(answer: &mut Answer, bench: &Runner<'_>, runs: &[hailmesh_sim::Rep
         runs.iter().filter(|run| run.outcome().fleet < outcome.fleet).max_by_key(|run| run.outcome().fleet);
     let cars = bench.scenario.fleet(outcome.fleet, outcome.seed).unwrap_or_default();
     answer.illustrate(outcome, unserved(chosen), bench.reading.start_hour());
-    answer.describe(&bench.reading, &cars, smaller.map(unserved).unwrap_or_default());
+    answer.describe(&bench.reading, &cars, smaller.map_or_default(unserved));
 }
 
 /// The remarks that belong beside an answer: what was understood, how true the times are, and the warnings.

@@ -203,7 +203,7 @@ fn print(report: &Report, details: &RunDetails, out: Output) -> Result<(), Failu
         out.line("")?;
         table(&report::NODES, &nodes)?;
     }
-    let rss = summary.peak_rss_mib.map_or_else(String::new, |mib| format!(", {mib:.0} MiB at most"));
+    let rss = summary.peak_rss_mib.map_or_default(|mib| format!(", {mib:.0} MiB at most"));
     let left_out: u64 = summary.left_out.iter().map(|rows| rows.rows).sum();
     let left_out = if left_out > 0 { format!(", rows left out: {left_out}") } else { String::new() };
     out.line(format!(

@@ -48,8 +48,7 @@ pub(super) fn replay_command(seed: u64, faults: &[FaultId]) -> String {
     let faults = if faults.is_empty() { NO_FAULTS.to_owned() } else { faults.join(",") };
     let command = match std::thread::current().name().filter(|name| *name != "main") {
         Some(test) => {
-            let package =
-                std::env::var("CARGO_PKG_NAME").map(|name| format!(" -p {name}")).unwrap_or_default();
+            let package = std::env::var("CARGO_PKG_NAME").map_or_default(|name| format!(" -p {name}"));
             format!("cargo test{package} -- --exact {}", quoted(test))
         }
         None => {

@@ -228,7 +228,7 @@ impl OpenRun {
     /// Adds a node of the application. Stories number the nodes of a role, and name a home.
     pub fn add(&mut self, role: Role, place: GeoPoint, home: Option<&str>) -> ExternalId {
         let number = self.nodes.iter().filter(|node| node.role == role).count() + 1;
-        let home = home.map(|home| format!(" ({home})")).unwrap_or_default();
+        let home = home.map_or_default(|home| format!(" ({home})"));
         self.nodes.push(External {
             role,
             name: format!("{role} {number}{home}"),

@@ -170,7 +170,7 @@ impl OpenRun {
     pub fn finish(mut self) -> Report {
         self.engine.end_ms = self.now_ms;
         let first_violation = self.engine.checker.violations.first();
-        let stories = first_violation.map(|first| self.stories_around(first.at_ms)).unwrap_or_default();
+        let stories = first_violation.map_or_default(|first| self.stories_around(first.at_ms));
         let orders = self.orders();
         let carried = self.carried_hosts();
         let Self { engine, shards, nodes, now_ms, .. } = self;

@@ -308,7 +308,7 @@ async fn coded_answer<T: DeserializeOwned>(request: RequestBuilder) -> Result<T,
         _ => Exit::Failed,
     };
     let refusal: Refusal = response.json().await.map_err(lost)?;
-    let code = refusal.message.map(|message| message.code.to_string()).unwrap_or_default();
+    let code = refusal.message.map_or_default(|message| message.code.to_string());
     Err(CodedFailure { failure: Failure::new(exit, refusal.detail), code })
 }
 

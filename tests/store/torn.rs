@@ -100,7 +100,10 @@ async fn a_torn_end_loses_nothing_that_was_acknowledged() {
         ends.push(fs::metadata(&log_path).expect("a log").len());
     }
     let log = fs::read(&log_path).expect("the log can be read");
-    assert!(ends.windows(2).all(|pair| pair[0] < pair[1]), "the log begins anew in this test: {ends:?}");
+    assert!(
+        ends.array_windows().all(|[before, after]| before < after),
+        "the log begins anew in this test: {ends:?}"
+    );
 
     let mut middle = 0;
     for case in 0..120 {

@@ -79,7 +79,7 @@ impl Car {
 impl Drive {
     fn fix(&self, now: Instant) -> Fix {
         let Course { line, time } = &self.course;
-        let legs = || line.windows(2).map(|leg| (leg[0], leg[1], leg[0].distance_m(leg[1])));
+        let legs = || line.array_windows().map(|[from, to]| (*from, *to, from.distance_m(*to)));
         let elapsed = now.saturating_duration_since(self.since);
         let speed_m_per_s = legs().map(|(_, _, metres)| metres).sum::<f64>() / time.as_secs_f64().max(0.001);
         let mut left_m = if elapsed < *time { speed_m_per_s * elapsed.as_secs_f64() } else { f64::INFINITY };

@@ -181,6 +181,6 @@ fn overlaps(
 ) -> BTreeMap<AgreementId, [(Span, AgreementId); 2]> {
     let mut by_start: Vec<_> = spans.collect();
     by_start.sort_unstable();
-    let overlapping = by_start.windows(2).filter(|pair| pair[1].0.from < pair[0].0.until);
+    let overlapping = by_start.array_windows().filter(|[before, after]| after.0.from < before.0.until);
     overlapping.map(|pair| (pair[1].1, [pair[0], pair[1]])).collect()
 }

@@ -154,7 +154,7 @@ impl RideOrder {
             return Err(Refusal::BadStops { count: self.via.len() });
         }
         let points = self.points().unwrap_or_default();
-        let line_m: f64 = points.windows(2).map(|leg| leg[0].distance_m(leg[1])).sum();
+        let line_m: f64 = points.array_windows().map(|[from, to]| from.distance_m(*to)).sum();
         if line_m * DETOUR_FACTOR > RIDE_MAX_M.into() { Err(Refusal::RideTooLong) } else { Ok(()) }
     }
 

@@ -35,8 +35,8 @@ pub(crate) fn find(text: &str) -> Option<&str> {
 pub(crate) fn is_fragment(text: &str) -> bool {
     let words: Vec<&str> = text.split_whitespace().map(bare).collect();
     text.lines().any(|line| FUNCTIONS.contains(&line))
-        || words.windows(2).any(|pair| {
-            pair[0] == HEAD[0] && is_version(pair[1]) || pair[0].len() == 1 && FUNCTIONS.contains(&pair[1])
+        || words.array_windows().any(|&[before, after]| {
+            before == HEAD[0] && is_version(after) || before.len() == 1 && FUNCTIONS.contains(&after)
         })
 }
 

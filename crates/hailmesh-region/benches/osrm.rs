@@ -53,8 +53,8 @@ async fn ours(extract: &Path) -> Outcome<([f64; 4], Vec<GeoPoint>)> {
     let places = places(&roads, region.about().middle().ok_or("the map has no bounds")?)?;
     let began = Instant::now();
     let mut routes = 0;
-    for pair in places.windows(2) {
-        black_box(roads.ride(pair[0], pair[1], Vehicle::Car)?);
+    for [before, after] in places.array_windows() {
+        black_box(roads.ride(*before, *after, Vehicle::Car)?);
         routes += 1;
     }
     let route_ms = began.elapsed().as_secs_f64() * 1e3 / f64::from(routes);

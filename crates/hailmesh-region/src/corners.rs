@@ -86,7 +86,7 @@ fn segments<'s>(roads: &[(u8, String, Line)], names: &BTreeMap<&str, &'s Found>)
     let named = roads.iter().filter(|(class, ..)| (1..7).contains(class));
     let named = named.filter_map(|(_, name, line)| Some((*names.get(inert(name).as_str())?, line)));
     let of_street = |(street, line): (&'s Found, &Line)| -> Vec<Segment<'s>> {
-        points(line).windows(2).map(|ends| (street, [ends[0], ends[1]])).collect()
+        points(line).array_windows().map(|[from, to]| (street, [*from, *to])).collect()
     };
     named.flat_map(of_street).take(SEGMENTS_MAX).collect()
 }

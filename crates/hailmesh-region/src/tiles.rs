@@ -90,8 +90,8 @@ pub(crate) fn nearest_street(tiles: &[((i32, i32), Tile)], place: GeoPoint) -> O
             if name.is_empty() || !(1..7).contains(class) {
                 continue;
             }
-            for ends in points(line).windows(2) {
-                let away = nearest_on([ends[0], ends[1]], place).0 / metre;
+            for [from, to] in points(line).array_windows() {
+                let away = nearest_on([*from, *to], place).0 / metre;
                 if nearest.is_none_or(|(least, _)| away < least) {
                     nearest = Some((away, name));
                 }

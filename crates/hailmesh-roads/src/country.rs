@@ -29,9 +29,8 @@ impl Network {
             |point: GeoPoint| plane.position_m(point).map(|metres| (metres / SQUARE_M).floor() as i32);
         let links = 0..number(self.links.len());
         let mut road_m: BTreeMap<[i32; 2], f64> = BTreeMap::new();
-        for ends in links.clone().flat_map(|link| self.shape(link).windows(2)) {
-            *road_m.entry(square_of(ends[0])).or_default() +=
-                plane.distance_m(ends[0], ends[1]).min(SQUARE_M);
+        for [from, to] in links.clone().flat_map(|link| self.shape(link).array_windows()) {
+            *road_m.entry(square_of(*from)).or_default() += plane.distance_m(*from, *to).min(SQUARE_M);
         }
         let span = |axis: usize| {
             let squares = || road_m.keys().map(|square| square[axis]);

@@ -237,5 +237,5 @@ impl Network {
 }
 
 pub(crate) fn length_m(line: &[GeoPoint]) -> f64 {
-    line.windows(2).map(|pair| pair[0].distance_m(pair[1])).sum()
+    line.array_windows().map(|[before, after]| before.distance_m(*after)).sum()
 }

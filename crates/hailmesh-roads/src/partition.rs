@@ -235,7 +235,7 @@ impl<'n> Partition<'n> {
             shape.pop();
         }
         columns.point_counts.push(number(shape.len() - 1));
-        columns.points.extend(shape.windows(2).map(|pair| self.steps(Some(pair[0]), pair[1])));
+        columns.points.extend(shape.array_windows().map(|[before, after]| self.steps(Some(*before), *after)));
         columns.properties.push(Properties {
             open: both.map(|arm| self.state_of(arm).map_or(0, |_| self.network.open_to(self.edge(arm)))),
             connected: self.connected[edge.link() as usize],

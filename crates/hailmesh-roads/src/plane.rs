@@ -96,9 +96,9 @@ impl Plane {
     /// None if the line is farther away than `most_m`.
     pub(crate) fn project(self, place: GeoPoint, line: &[GeoPoint], mut most_m: f64) -> Option<Projection> {
         let (place, mut nearest) = (coordinates(place), None);
-        for (points_before, ends) in (1..).zip(line.windows(2)) {
-            let start = offset(place, coordinates(ends[0]));
-            let along = offset(coordinates(ends[0]), coordinates(ends[1]));
+        for (points_before, [from, to]) in (1..).zip(line.array_windows()) {
+            let start = offset(place, coordinates(*from));
+            let along = offset(coordinates(*from), coordinates(*to));
             let share = (-self.dot(start, along) / self.dot(along, along).max(f64::EPSILON)).clamp(0.0, 1.0);
             let on = [0, 1].map(|n| start[n] + share * along[n]);
             if self.length_m(on) <= most_m {

@@ -330,9 +330,9 @@ fn name_u_turns_after_forks(drafts: &mut [Draft<'_>], line: &[GeoPoint]) {
             continue;
         }
         let mut driven_m = 0.0;
-        let within_sight = line[fork.at.point..=end].windows(2).take_while(|leg| {
+        let within_sight = line[fork.at.point..=end].array_windows().take_while(|[from, to]| {
             let begins_m = driven_m;
-            driven_m += leg[0].distance_m(leg[1]);
+            driven_m += from.distance_m(*to);
             begins_m < U_TURN_CURVE_M
         });
         let mut bearings =

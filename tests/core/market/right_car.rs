@@ -256,7 +256,7 @@ fn mistype_digit(digit: &mut u8) {
 #[test]
 fn a_trip_on_a_mistyped_code_denies_the_word_of_an_earlier_car_before_the_rider_can_confirm_it() {
     let swap = |code: &mut [u8]| {
-        let at = code.windows(2).position(|pair| pair[0] != pair[1]).unwrap();
+        let at = code.array_windows().position(|[before, after]| before != after).unwrap();
         code.swap(at, at + 1);
     };
     let slips: [fn(&mut [u8]); 2] = [|code| mistype_digit(&mut code[5]), swap];

@@ -161,7 +161,7 @@ fn no_car_of_a_dispatcher_has_two_rides_and_none_is_late() {
             let mut rides: Vec<_> = outcome.rides.iter().filter(|ride| ride.vehicle.is_some()).collect();
             rides.sort_by_key(|ride| (ride.vehicle, ride.matched_ms));
             assert!(rides.len() > 80 && rides.iter().all(|ride| ride.wait_ms() <= Some(600_000)), "{policy}");
-            for pair in rides.windows(2).filter(|pair| pair[0].vehicle == pair[1].vehicle) {
+            for pair in rides.array_windows().filter(|[before, after]| before.vehicle == after.vehicle) {
                 assert!(pair[0].dropped_ms.unwrap() <= pair[1].matched_ms.unwrap(), "{policy}: {pair:?}");
             }
         }

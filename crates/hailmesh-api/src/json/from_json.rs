@@ -181,7 +181,7 @@ pub(crate) fn order_from_json(
     let from = order.from.0;
     order.via = json.via.iter().map(|stop| waypoint(stop, Some(from))).collect::<Result<_, _>>()?;
     if let Some(points) = order.points() {
-        check_trip(points.windows(2).map(|leg| leg[0].distance_m(leg[1])).sum())?;
+        check_trip(points.array_windows().map(|[from, to]| from.distance_m(*to)).sum())?;
     }
     order.check().map_err(bad_value)?;
     Ok(order)

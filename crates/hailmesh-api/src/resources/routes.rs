@@ -48,7 +48,7 @@ pub(crate) async fn route(
     let legs: Result<Vec<_>, _> = legs.into_iter().collect();
     let routes = || legs.as_ref().ok().map(|legs| legs.iter().map(|leg| &leg.route));
     let time_ms = routes().map(|all| all.map(|route| route.time.as_millis()).fold(0, u32::saturating_add));
-    let line_m: f64 = places.windows(2).map(|ends| ends[0].distance_m(ends[1])).sum();
+    let line_m: f64 = places.array_windows().map(|[from, to]| from.distance_m(*to)).sum();
     // The straight line stops at two hours, and a ride may take longer.
     let line_ms = (f64::from(map.line.over(1_000.0).as_millis()) * line_m / 1_000.0).ceil() as u32;
     let estimate_ms = time_ms.unwrap_or(line_ms);

@@ -159,8 +159,8 @@ async fn coop_fare(app: &App, order: &RideOrder) -> Result<Option<CoopFareJson>,
 
 async fn quoted(app: &App, trip: RideOrder) -> Result<QuotesJson, Problem> {
     let (map, mut fallback) = (app.account.map(), None);
-    for leg in trip.points().unwrap_or_default().windows(2) {
-        fallback = fallback.or(or_fallback(map.estimate(Trip::ride(leg[0], leg[1], trip.class)).await).err());
+    for [from, to] in trip.points().unwrap_or_default().array_windows() {
+        fallback = fallback.or(or_fallback(map.estimate(Trip::ride(*from, *to, trip.class)).await).err());
     }
     let answer = map.exactly(|| app.node.quote_order(trip.clone())).await?;
     let own = app.rider.hour_value().ok().flatten();

@@ -229,8 +229,8 @@ impl Estimator {
         start: Timestamp,
     ) -> Option<Duration> {
         let stops = STOP_TIME.saturating_mul(u32::try_from(points.len().saturating_sub(2)).ok()?);
-        points.windows(2).try_fold(stops, |sum, leg| {
-            let (_, time) = self.ride_by_road(leg[0], leg[1], class, start)?;
+        points.array_windows().try_fold(stops, |sum, [from, to]| {
+            let (_, time) = self.ride_by_road(*from, *to, class, start)?;
             Some(sum.saturating_add(time).min(RIDE_MAX))
         })
     }
@@ -258,7 +258,7 @@ impl Estimator {
         class: Class,
         start: Timestamp,
     ) -> (u32, Duration) {
-        let legs = points.windows(2).map(|leg| self.estimate_ride(leg[0], leg[1], class, start));
+        let legs = points.array_windows().map(|[from, to]| self.estimate_ride(*from, *to, class, start));
         legs.fold((0, STOP_TIME.saturating_mul(stops)), |(dist_m, time), (leg_m, leg_time)| {
             ((dist_m + leg_m).min(RIDE_MAX_M), time.saturating_add(leg_time).min(RIDE_MAX))
         })
@@ -300,7 +300,7 @@ impl Estimator {
 
 /// Whether a ride over these places is longer than `dist_m` by every map (P9.8).
 pub(crate) fn is_understated(dist_m: u32, points: &[GeoPoint]) -> bool {
-    let least_m: f64 = points.windows(2).map(|leg| leg[0].distance_m(leg[1]) - ROUNDING_M).sum();
+    let least_m: f64 = points.array_windows().map(|[from, to]| from.distance_m(*to) - ROUNDING_M).sum();
     f64::from(dist_m) < least_m.min(f64::from(RIDE_MAX_M))
 }
 

@@ -266,7 +266,7 @@ impl<'a> Search<'a> {
             } else if lacks(&[DATE])
                 && time.kind == Kind::TimeOfDay
                 && field.name.has(Word::Date)
-                && field.cells.windows(2).any(|pair| pair[0] != pair[1])
+                && field.cells.array_windows().any(|[before, after]| before != after)
             {
                 let question = format!(
                     "the days in \"{}\" cannot be read: write them as 2026-03-18, or run all trips on one day with {}",

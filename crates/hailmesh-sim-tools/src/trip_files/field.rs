@@ -248,7 +248,7 @@ impl<'a> Field<'a> {
     }
 
     fn are_cells_distinct(&self) -> bool {
-        self.cells.windows(2).all(|pair| pair[0] != pair[1] || pair[0].is_empty())
+        self.cells.array_windows().all(|[before, after]| before != after || before.is_empty())
     }
 
     /// Whether the name leaves no doubt, so that a second such name is an error.

@@ -19,7 +19,7 @@ impl RunClock {
     pub(super) fn of(start: Instant, times: &[Instant]) -> Self {
         let is_same_zone = |time: &&Instant| time.offset_ms.abs_diff(start.offset_ms) <= HOUR_MS;
         let times: Vec<&Instant> = [&start].into_iter().chain(times).filter(is_same_zone).collect();
-        let changes = times.windows(2).filter(|pair| pair[0].offset_ms != pair[1].offset_ms);
+        let changes = times.array_windows().filter(|[before, after]| before.offset_ms != after.offset_ms);
         let changes = changes.map(|pair| Instant { ms: pair[0].ms.midpoint(pair[1].ms), ..*pair[1] });
         Self { start, changes: changes.take(CHANGES_MAX).collect() }
     }

@@ -294,9 +294,9 @@ impl Roads {
             Kind::Network { network, routes: Routes::Hierarchy(hierarchy), .. } => {
                 let mut ms = Cost::default();
                 let mut steps = vec![(from, 0)];
-                for leg in hierarchy.path(from, to).windows(2) {
-                    ms = ms + network.cost_between(leg[0], leg[1]);
-                    steps.push((leg[1], ms.drive().ms));
+                for [from, to] in hierarchy.path(from, to).array_windows() {
+                    ms = ms + network.cost_between(*from, *to);
+                    steps.push((*to, ms.drive().ms));
                 }
                 steps
             }

@@ -80,10 +80,10 @@ body!(dated Revocation);
 
 fn check_revocation(revocation: &Revocation) -> Result<(), DecodeError> {
     check_window("P4.8", revocation.issued, revocation.until, REVOCATION_MS_MAX)?;
-    match revocation.serials.windows(2).find(|pair| pair[0] >= pair[1]) {
+    match revocation.serials.array_windows().find(|[before, after]| before >= after) {
         None => Ok(()),
-        Some(pair) => {
-            Err(DecodeError::new("P4.8", format!("serial {} after {}: they must ascend", pair[1], pair[0])))
+        Some([before, after]) => {
+            Err(DecodeError::new("P4.8", format!("serial {after} after {before}: they must ascend")))
         }
     }
 }

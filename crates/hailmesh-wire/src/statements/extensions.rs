@@ -41,8 +41,8 @@ impl Extensions {
                 "extensions of {total} bytes: at most {EXTENSIONS_BYTES_MAX} are allowed"
             ));
         }
-        if let Some(pair) = pairs.windows(2).find(|pair| pair[0].0 >= pair[1].0) {
-            return refuse(format!("extension {:#06x} after {:#06x}: ids must ascend", pair[1].0, pair[0].0));
+        if let Some([before, after]) = pairs.array_windows().find(|[before, after]| before.0 >= after.0) {
+            return refuse(format!("extension {:#06x} after {:#06x}: ids must ascend", after.0, before.0));
         }
         Ok(Self(pairs))
     }

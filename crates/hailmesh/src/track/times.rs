@@ -53,14 +53,13 @@ fn longest_in_order(timed: &[(usize, i64)]) -> Vec<usize> {
 pub(super) fn stops(fixes: &[Fix], speed_kmh: Option<u16>) -> (Vec<Stop>, bool) {
     let metres_per_ms = f64::from(speed_kmh.unwrap_or(SPEED_KMH)) / 3_600.0;
     let mut steps_ms = vec![0.0; fixes.len()];
-    for (step, pair) in steps_ms[1..].iter_mut().zip(fixes.windows(2)) {
-        *step = pair[0].point.distance_m(pair[1].point) / metres_per_ms;
+    for (step, [before, after]) in steps_ms[1..].iter_mut().zip(fixes.array_windows()) {
+        *step = before.point.distance_m(after.point) / metres_per_ms;
     }
     let mut is_cut = false;
     let timed = fixes.iter().enumerate().filter_map(|(i, fix)| Some((i, fix.ms?)));
     let timed: Vec<(usize, i64)> = timed.filter(|_| speed_kmh.is_none()).collect();
-    for pair in timed.windows(2) {
-        let [(from, left), (to, reached)] = [pair[0], pair[1]];
+    for &[(from, left), (to, reached)] in timed.array_windows() {
         let recorded = reached.saturating_sub(left);
         if !(0..=PAUSE_MAX_MS).contains(&recorded) {
             is_cut |= recorded > 0;

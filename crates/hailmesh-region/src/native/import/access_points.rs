@@ -94,7 +94,7 @@ fn access_point(
 }
 
 fn samples(outline: &[GeoPoint]) -> Vec<GeoPoint> {
-    let sides = || outline.windows(2).map(|ends| (ends[0], ends[1], ends[0].distance_m(ends[1])));
+    let sides = || outline.array_windows().map(|[from, to]| (*from, *to, from.distance_m(*to)));
     let step_m = (sides().map(|side| side.2).sum::<f64>() / f64::from(OUTLINE_SAMPLES)).max(1.0);
     let (mut samples, mut ahead_m) = (Vec::new(), 0.0);
     for (from, to, length_m) in sides() {

@@ -95,8 +95,7 @@ fn inside(places: &[PlaceDraft], boundary: &Boundary, budget: &mut Budget) -> io
     let rows = || boundary.lines.iter().flatten().map(south_of);
     let band = rows().min().unwrap_or(0)..rows().max().unwrap_or(0);
     let mut is_inside = vec![false; band.len()];
-    for ends in boundary.lines.iter().flat_map(|line| line.windows(2)) {
-        let (a, b) = (ends[0], ends[1]);
+    for &[a, b] in boundary.lines.iter().flat_map(|line| line.array_windows()) {
         let beside = south_of(&a).min(south_of(&b))..south_of(&a).max(south_of(&b));
         budget.spend(DISTANCE_STEPS + beside.len())?;
         for at in beside {

@@ -90,7 +90,7 @@ fn on_edge(at: f64, [west, north, east, south]: Edge) -> Point {
 
 /// Twice the area of a ring; less than 0 with the inside on its left.
 fn area(ring: &[Point]) -> f64 {
-    ring.windows(2).map(|pair| pair[0].0 * pair[1].1 - pair[1].0 * pair[0].1).sum()
+    ring.array_windows().map(|[before, after]| before.0 * after.1 - after.0 * before.1).sum()
 }
 
 #[cfg(test)]

@@ -163,13 +163,13 @@ services:
     ports: ["127.0.0.1:${CITY_RIDER_PORT-7784}:7784"]
 
   postgres:
-    image: postgres:17-bookworm
+    image: postgres:18-trixie
     logging: *logging
     environment:
       POSTGRES_USER: hailmesh
       POSTGRES_DB: hailmesh
       POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:-only-inside-this-compose-network}
-    volumes: ["postgres:/var/lib/postgresql/data"]
+    volumes: ["postgres-18:/var/lib/postgresql"]
     networks: [database]
     restart: unless-stopped
     healthcheck:
@@ -224,4 +224,5 @@ volumes:
   driver-3-home:
   rider-home:
   tokens:
-  postgres:
+  # A major version of Postgres cannot open the files of another.
+  postgres-18:

@@ -139,7 +139,6 @@ def prices_and_fees(town):
     phone.reads(r"far from the usual ones. Each km: \$0.02")
     phone.press("Yes, save these prices")
     phone.reads("You are offline")
-    phone.forgive("422")
     saved = tariff()
     assert [saved[name] for name in ("per_km", "no_show_fee", "cancel_fee")] == [2, 400, 600], saved
 

@@ -112,9 +112,9 @@ def ride_in_rupiah(browser, driver, rider, folder):
     d.press("Kembali")
     set_prices(d, "IDR", "2,5")
     expect(d.page.get_by_text(re.compile(r"jauh dari tarif umumnya. Tarif dasar: Rp\s2,50"))).to_be_visible()
+    d.forgive("422")
     d.look("unusual-price")
     assert offered(driver)["base"] == 800_000
-    d.forgive("422")
     d.context.close()
     r.context.close()
 

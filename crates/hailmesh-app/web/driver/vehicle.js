@@ -202,5 +202,6 @@ async function thenLeave(work) {
     await work();
   });
   if (state.error) document.querySelector(".page")?.scrollTo(0, 0);
-  else if (!question) openPage("");
+  else if (question) requestAnimationFrame(() => document.querySelector("#vehicle > :last-child")?.scrollIntoView());
+  else openPage("");
 }

@@ -1,5 +1,6 @@
 // What a driver offers, bills and is paid to.
 import { act, pause } from "../actions.js";
+import { Refused } from "../api.js";
 import { askNode, isRefusal } from "../client.js";
 import { isBillDeclined } from "../ride-states.js";
 import { remember } from "../settings.js";
@@ -9,9 +10,11 @@ import { sendNewestFix } from "./position.js";
 import { refresh } from "./refresh.js";
 import { keepToll } from "./tolls.js";
 
-/** @import { DriverCardJson, ProfileJson, RideJson } from "../schema.js" */
+/** @import { DriverCardJson, Message, ProfileJson, RideJson } from "../schema.js" */
 
 const BILL_POLL_INTERVAL_MS = 1_000;
+/** The refusals of prices that the driver can confirm. The app has no rule of its own for them. */
+const DOUBT_CODES = ["unusual_prices", "low_prices", "free_rides", "unknown_currency"];
 
 /**
  * A driver who is offline stays so.
@@ -23,6 +26,20 @@ export async function changeOffer(change, sure) {
   if (change.tariff) assign({ notices: (await askNode("GET /v1/offer")).capped_fees ?? [] });
   assign({ market: await askNode("GET /v1/state") });
   await rereadCoop();
+}
+
+/**
+ * @param {ProfileJson} change
+ * @returns {Promise<Message | null>} why the node wants the prices confirmed; null if the offer has changed
+ */
+export async function changeOfferUnlessDoubted(change) {
+  try {
+    await changeOffer(change);
+    return null;
+  } catch (error) {
+    if (error instanceof Refused && DOUBT_CODES.includes(error.said.code)) return error.said;
+    throw error;
+  }
 }
 
 /** @param {boolean} hidden whether offers name only a coarse cell where the shift begins */

@@ -1,7 +1,6 @@
 // The vehicle and its prices. Prices are typed in whole units of the currency.
 import { act, openPage } from "../actions.js";
-import { changeOffer } from "../actions/driver.js";
-import { Refused } from "../api.js";
+import { changeOffer, changeOfferUnlessDoubted } from "../actions/driver.js";
 import { priceName } from "../from-node.js";
 import { LIMITS } from "../limits.js";
 import { editable, readMoney } from "../money.js";
@@ -22,8 +21,6 @@ const MOTORBIKE_CLASS = "two-wheeler";
 const DEFAULT_CAR_SEATS = 4;
 const RATES = /** @type {const} */ (["base", "per_km", "per_min", "minimum"]);
 const FEES = /** @type {const} */ (["wait_per_min", "cancel_fee", "no_show_fee"]);
-/** The refusals of prices that the driver can confirm. The app has no rule of its own for them. */
-const DOUBT_CODES = ["unusual_prices", "low_prices", "free_rides", "unknown_currency"];
 
 /** @typedef {(typeof RATES)[number] | (typeof FEES)[number]} SumName */
 
@@ -186,12 +183,8 @@ function save(event) {
     }
     const described = { plate: said("plate"), model: said("model"), colour: said("colour") };
     const change = { class: said("class"), seats: Number(said("seats")), vehicle: described, tariff };
-    try {
-      await changeOffer(change);
-    } catch (error) {
-      if (!(error instanceof Refused && DOUBT_CODES.includes(error.said.code))) throw error;
-      question = { doubt: error.said, change };
-    }
+    const doubt = await changeOfferUnlessDoubted(change);
+    question = doubt && { doubt, change };
   });
 }
 

@@ -55,11 +55,11 @@ async fn a_booking_is_promised_and_ridden_while_its_rider_is_off() {
     let _serving = office.serve();
     driver.node.kill();
     driver.resume();
-    // A member near the pickup would stay free for another eight minutes.
-    driver.run(&["here", "40.7900,-73.9600"]);
     let open = driver.run(&["booking", "list"])["open"][0].take();
     assert_eq!((&open["stops"], &open["obstacle"]), (&json!(1), &Value::Null));
     driver.run(&["booking", "promise", short_id(&open)]);
+    // A member near the pickup would stay free for another eight minutes. A far car is hailed at once, promised or not.
+    driver.run(&["here", "40.7900,-73.9600"]);
     wait_event(&driver, "asked");
     driver.run(&["ride", "accept"]);
     wait_event(&driver, "promise_kept");

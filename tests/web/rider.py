@@ -430,4 +430,5 @@ def a_late_pickup(town):
 
 if __name__ == "__main__":
     late = [faster_than_the_node, a_late_cancellation, a_late_pickup]
-    main([emergency, a_car_that_comes, a_car_on_another_continent, wishes, the_question_about_next_rides, *late], __doc__)
+    choices = [wishes, the_question_about_next_rides]
+    main([emergency, a_car_that_comes, a_car_on_another_continent, *choices, *late], __doc__)

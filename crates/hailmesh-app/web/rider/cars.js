@@ -51,10 +51,12 @@ export function carsScreen(from, to) {
     ),
     options(),
   ];
+  const question = nextRideQuestion();
+  const lowSheet = question ? "sheet low prices with-question" : "sheet low prices";
   return {
     bar: back(onback),
     onback,
-    role: { class: trip.isLater || trip.showsOptions ? "sheet tall" : "sheet low prices" },
+    role: { class: trip.isLater || trip.showsOptions ? "sheet tall" : lowSheet },
     chip: trip.isLater
       ? t("Book a ride for later")
       : carsNear(trip.quotes?.far_car ? 0 : state.offers.items.length || trip.quotes?.items.length),
@@ -70,7 +72,7 @@ export function carsScreen(from, to) {
       ),
       h("div", { class: "stack" }, roughWarning(), hailNote()),
       trip.isLater ? [wishes, booking()] : [h("div", { class: "stack" }, offer()), wishes],
-      nextRideQuestion(),
+      question,
     ],
   };
 }

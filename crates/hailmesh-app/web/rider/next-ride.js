@@ -30,7 +30,7 @@ export function nextRideQuestion() {
     h("button", { disabled: state.busy, onclick: () => act(() => savePreferences({ next_ride: isAllowed })) }, text);
   return h(
     "div",
-    { key: "next ride", class: "lines next-ride-question", role: "group", "aria-label": question },
+    { key: "next ride", class: "lines", role: "group", "aria-label": question },
     h("b", null, question),
     consequences(),
     h("div", { class: "pair" }, answer(t("Do not allow"), false), answer(t("Allow this"), true)),

@@ -360,11 +360,13 @@ def another_car_at_one_tap(town):
     expect(rider.find("heading", "^Which car are you in")).to_be_visible(timeout=(DEADLINE_S + 60) * 1000)
     rider.press("^In no car")
     rider.sees("button", "^Take this car")
-    with rider.waiting_for("/v1/quotes"):
-        rider.press("^Take this car")
-        rider.until("window.held.length")
-        assert [order["order_state"] for order in rider.ask("GET", "/v1/orders")["items"]] == ["firm"]
-    rider.reads("changed from AA-11 to BB-22")
+    rider.hold("/cancel")
+    rider.press("^Take this car")
+    rider.until("window.held.length")
+    (order,) = rider.ask("GET", "/v1/orders")["items"]
+    assert (order["order_state"], order["ride"]["vehicle"]["plate"]) == ("firm", "AA-11")
+    rider.page.evaluate("window.release()")
+    rider.reads("Your car has changed. Before, it was AA-11")
     rider.boarding_code()
     assert [ride["state"] for ride in second.json("ride", "list")["items"]] == ["en_route"]
     assert len([ride for ride in own.json("ride", "list")["items"] if ride["agreement"]]) == 2

@@ -264,6 +264,7 @@ def a_passenger_arrives(town):
     rider.press("Ask for this ride")
     car.run("ride", "board", "--code", rider.boarding_code())
     car.run("ride", "complete")
+    rider.press("^Agree to")
     rider.sees("heading", "^The passenger is there. Pay the driver")
     look(rider, "passenger-there")
 

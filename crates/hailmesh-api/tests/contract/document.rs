@@ -83,9 +83,27 @@ impl Document {
     /// A validator of this schema, which may refer to components.
     pub(crate) fn validator(&self, schema: &Value) -> Validator {
         let mut whole = schema.as_object().cloned().unwrap_or_else(Map::new);
-        whole.insert("components".to_owned(), self.components.clone());
+        let mut schemas = Map::new();
+        self.collect_targets(schema, &mut schemas);
+        whole.insert("components".to_owned(), json!({ "schemas": schemas }));
         whole.insert("$schema".to_owned(), json!("https://json-schema.org/draft/2020-12/schema"));
         jsonschema::validator_for(&Value::Object(whole)).expect("a schema of the document")
+    }
+
+    /// Adds the components to which a schema leads. A validator reads all that it is given, so it gets no others.
+    fn collect_targets(&self, schema: &Value, targets: &mut Map<String, Value>) {
+        match schema {
+            Value::String(text) if let Some(name) = text.strip_prefix("#/components/schemas/") => {
+                if !targets.contains_key(name) {
+                    let target = &self.components["schemas"][name];
+                    targets.insert(name.to_owned(), target.clone());
+                    self.collect_targets(target, targets);
+                }
+            }
+            Value::Array(items) => items.iter().for_each(|item| self.collect_targets(item, targets)),
+            Value::Object(fields) => fields.values().for_each(|field| self.collect_targets(field, targets)),
+            _ => {}
+        }
     }
 
     /// A validator of a named component.

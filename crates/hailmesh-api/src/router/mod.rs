@@ -2,11 +2,16 @@
 
 pub(crate) mod guard;
 
+use std::sync::Arc;
+
 use axum::Router;
 use axum::extract::{DefaultBodyLimit, Request, State};
 use axum::handler::Handler;
 use axum::middleware::{from_fn, from_fn_with_state};
+use axum::response::Response;
 use axum::routing::{MethodFilter, MethodRouter, on};
+use futures::FutureExt as _;
+use futures::future::BoxFuture;
 use tower::limit::GlobalConcurrencyLimitLayer;
 use utoipa::openapi::HttpMethod;
 use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityScheme};
@@ -254,21 +259,29 @@ pub(crate) fn guarded(methods: MethodRouter<App>, access: Access, app: &App) -> 
     }
 }
 
-/// A handler with the path and the method of its description. A fleet puts the state of a car into the request, which
-/// then takes the place of the router's.
+/// A handler with the path and the method of its description.
 pub(crate) fn route<P: Path, T: 'static>(_: P, handler: impl Handler<T, App>) -> (String, MethodRouter<App>) {
-    let method = match P::methods()[..] {
+    let call = move |request: Request, app: App| Handler::call(handler.clone(), request, app).boxed();
+    (P::path(), method_router(&P::methods(), Arc::new(call)))
+}
+
+/// A handler without its type, so that axum's routing is compiled once, and not for each operation.
+type AnyHandler = Arc<dyn Fn(Request, App) -> BoxFuture<'static, Response> + Send + Sync>;
+
+/// Routes one method to a handler. A fleet puts the state of a car into the request, which then takes the place of the
+/// router's.
+fn method_router(methods: &[HttpMethod], handler: AnyHandler) -> MethodRouter<App> {
+    let method = match methods {
         [HttpMethod::Get] => MethodFilter::GET,
         [HttpMethod::Put] => MethodFilter::PUT,
         [HttpMethod::Post] => MethodFilter::POST,
         [HttpMethod::Delete] => MethodFilter::DELETE,
         _ => unreachable!("an operation of this API has one of these methods"),
     };
-    let with_state = move |State(app): State<App>, request: Request| {
+    on(method, move |State(app): State<App>, request: Request| {
         let app = request.extensions().get::<App>().cloned().unwrap_or(app);
-        Handler::call(handler, request, app)
-    };
-    (P::path(), on(method, with_state))
+        handler(request, app)
+    })
 }
 
 /// All resources, and `pages`, which need no token.

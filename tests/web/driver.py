@@ -102,7 +102,8 @@ def position_on_android(town):
 def prices_by_the_hour(town):
     """An independent driver sees the period that holds, and all of its periods."""
     night = "{name='night',days=['fri'],from='21:00',to='06:00',tariff={base='3.90'}}"
-    periods = f"[{{name='festival',tariff={{per_km='1.44'}}}},{night}]"
+    days = [time.strftime("%Y-%m-%d", time.gmtime(time.time() + day * 86_400)) for day in (-1, 0, 1)]
+    periods = f"[{{name='festival',dates={days},tariff={{per_km='1.44'}}}},{night}]"
     (town.root / "periods.toml").write_text(f"[driver]\ntime_zone = 'America/New_York'\nperiods = {periods}\n")
     _, phone = offline_driver(town, "android", "--config", str(town.root / "periods.toml"))
     phone.reads("Prices now: festival")

@@ -8,6 +8,7 @@ FOLDER has town.map. Without a scenario, all are run.
 import re
 import time
 import urllib.parse
+from datetime import datetime
 
 from app import HERE, free_port
 from playwright.sync_api import expect
@@ -205,7 +206,10 @@ def a_car_that_comes(town):
     rider.look("here")
     rider.expand()
     rider.reads(r"waited 0:\d\d\. Free for \d:\d\d more")
-    rider.page.clock.set_system_time(time.time() + 600)
+    # Both phones count from the time that the driver has promised.
+    ride = rider.ask("GET", "/v1/rides")["items"][0]["ride_id"]
+    since = datetime.fromisoformat(rider.ask("GET", f"/v1/rides/{ride}/messages")["waiting_since"])
+    rider.page.clock.set_system_time(since.timestamp() + 600)
     rider.reads(r"waited (9:5|10:).*Waiting costs.*may leave")
     rider.press("^More$")
     expect(timer).to_contain_text(re.compile(r"a minute\. Come by"))

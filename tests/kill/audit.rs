@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use hailmesh_sim::checker::{Checker, Journal, sides};
 use hailmesh_types::{PeerKey, StatementId};
-use hailmesh_wire::{AnyStatement, Attachment, Ed25519, Frame, FrameContent};
+use hailmesh_wire::{AnyStatement, Attachment, CardFrame, Ed25519, Frame, FrameContent};
 
 use crate::host::{Host, Shown};
 use crate::plan::Name;
@@ -31,6 +31,10 @@ impl Heard {
     /// A frame of an exchange; none when it is none.
     pub(crate) fn frame(by: Name, peer: &str, hex: &str) -> Option<Self> {
         let (peer, bytes) = (peer.parse().ok()?, bytes(hex)?);
+        // The search for the other side of an ended ride carries no statement.
+        if CardFrame::decode(&bytes).is_ok() {
+            return Some(Self { by, peer: Some(peer), bytes, said: Vec::new() });
+        }
         let frame = Frame::decode(&bytes).ok()?;
         let attached = frame.attachments.into_iter().filter_map(|attachment| match attachment {
             Attachment::Statement(bytes) => Some(bytes),

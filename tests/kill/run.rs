@@ -285,7 +285,7 @@ impl Stage<'_> {
             "FRAME" => {
                 let Some((peer, frame)) = rest.split_once(' ') else { return };
                 let Some(heard) = Heard::frame(name, peer, frame) else {
-                    return self.audit.violation("R", format!("host {name} got an invalid frame"));
+                    return self.audit.violation("R", format!("host {name} got the invalid frame {rest:?}"));
                 };
                 self.note(|| format!("{name} hears {heard}"));
                 if let Some((left, _)) = &mut self.held {

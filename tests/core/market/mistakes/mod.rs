@@ -242,6 +242,9 @@ known_stories! {
         .silent(Rider, Phase::Drive, Phase::Bill)
         .with(by_driver(FirstDriver, Phase::Bill, Complete, Typed::HigherSum))
         .with(takes_a_bill_back(Phase::Bill, Typed::Truth));
+    a_payment_that_has_stated_the_sum_is_taken_back: Story::fixed_fare(Some(FirstDriver))
+        .with(by_rider(FirstDriver, Phase::Arrival, Leave))
+        .with(Mistake { phase: Phase::Bill, person: FirstDriver, deed: Deed::TakesBack(Paid, Typed::LowerSum, FirstDriver) });
     a_part_stays_unpaid: Story::fixed_fare(Some(FirstDriver)).paying(Cash::Part, false);
     a_rest_is_paid_later: Story::fixed_fare(Some(FirstDriver)).paying(Cash::Part, true);
     a_surplus_stays_with_the_driver: a_surplus_is_given_back().paying(Cash::AsAsked, false);

@@ -1,8 +1,11 @@
 //! How a driver records payments and refunds, and a rider confirms a refund (P36.2, P36.3).
 
-use hailmesh_types::Amount;
-use hailmesh_wire::{MovementKind, NoteContent, PaymentMethod, PaymentTotals, RideAccount};
+use hailmesh_types::{Amount, Role};
+use hailmesh_wire::{
+    CorrectionNote, CorrectionStep, MovementKind, NoteContent, PaymentMethod, PaymentTotals, RideAccount,
+};
 
+use super::notebook::Entry;
 use crate::codes::Refusal;
 use crate::journal::{RideId, SlotRef};
 use crate::ride::correction::Correction;
@@ -106,6 +109,12 @@ impl RidesMut<'_> {
         let verdict = self.view().permit_in(slot, PossibleAction::CorrectPayment);
         if verdict.is_ok() {
             self.claim_paid_extra(slot, &account.replacing(kind, total, method));
+            if kind == MovementKind::Payment && self.rides.agreement(&slot).is_some_and(is_sum_of_payment) {
+                match total {
+                    Amount::ZERO => self.decline_correction(slot)?,
+                    _ => self.correct(slot, Correction::new(total))?,
+                }
+            }
         }
         let (_, account) = self.account_of(ride)?;
         let totals = account.replacing(kind, total, method);
@@ -163,4 +172,18 @@ impl RidesMut<'_> {
         };
         self.send_note(slot, content)
     }
+}
+
+/// Whether the driver's open proposal is only the sum that its payment has stated, and so follows a correction of that
+/// payment (P35.5). The node has then signed the two notes at the same moment.
+fn is_sum_of_payment(agreement: &Agreement) -> bool {
+    let book = agreement.notebook();
+    let Some(((number, ending), paid)) = agreement.money.corrections.open(Role::Driver).zip(book.paid())
+    else {
+        return false;
+    };
+    let proposal = NoteContent::Correction(CorrectionNote { step: CorrectionStep::Proposes, number, ending });
+    let is_with_payment =
+        |entry: &Entry| entry.content == proposal && entry.note.body().issued == paid.note.body().issued;
+    ending.fare() == ending.total && book.entries.iter().any(is_with_payment)
 }

@@ -239,8 +239,7 @@ async fn bad_addresses(server: &Server) {
         assert_matches!(error, Error::Unavailable { .. });
         assert!(!format!("{error} {error:?}").contains("geheim"), "{error}");
     }
-    let url: StoreUrl = "postgres://u:geheim@127.0.0.1:99999/x".parse().expect("the form of an address");
-    let error = Store::open(&url, &key(1), quick).await.expect_err("no address");
+    let error = "postgres://u:geheim@127.0.0.1:99999/x".parse::<StoreUrl>().expect_err("no address");
     assert_matches!(error, Error::BadUrl { .. });
     assert!(!format!("{error} {error:?}").contains("geheim"), "{error}");
 }

@@ -40,7 +40,7 @@ impl FromStr for StoreUrl {
         if text.starts_with("postgres://") || text.starts_with("postgresql://") {
             if !is_well_formed(text) {
                 return Err(bad(
-                    "the address cannot be read. Percent-encode the signs in its password, such as %3F for ?, \
+                    "the address cannot be read. Check its port. Percent-encode the signs in its password, such as %3F for ?, \
                      or give the password in PGPASSWORD",
                 ));
             }

@@ -26,6 +26,8 @@ RECENT_S = 43_200
 TEST_TIMEOUT_S = 2_400
 # No changed scenario of another share starts later than this after the start of CI, which must stay under 45 minutes.
 LATEST_START_S = 2_100
+# On a slow machine, only the core starts later than this, so that CI ends within its 90 minutes.
+LATEST_START_ON_SLOW_MACHINE_S = 3_300
 # The browser scenarios of the share get each answer of their nodes up to so much later.
 ANSWER_DELAY_MAX_MS = 400
 CORE = {
@@ -134,9 +136,10 @@ def stalls_since(before: dict[str, float]) -> str:
     return "".join(f"tasks waited {total - before[name]:.0f} s for {name}\n" for name, total in stall_times_s().items())
 
 
-def passes(test: SlowTest, why: str, deadline: float) -> bool:
-    if why == "changed" and time.monotonic() > deadline:
-        print(f"slow: NOT CHECKED for lack of time, left to share {test.share()}: {test.name} (changed)", flush=True)
+def passes(test: SlowTest, why: str, ci_start: float) -> bool:
+    latest_s = {"core": math.inf, "changed": LATEST_START_S}.get(why, LATEST_START_ON_SLOW_MACHINE_S)
+    if time.monotonic() > ci_start + latest_s:
+        print(f"slow: NOT CHECKED for lack of time, left to share {test.share()}: {test.name} ({why})", flush=True)
         return True
     began = time.monotonic()
     stalls = stall_times_s()
@@ -180,10 +183,10 @@ def main() -> None:
     # Scaled tests are the longest, so they start first.
     due.sort(key=lambda pair: (pair[1] == "changed", not pair[0].name.endswith("*")))
     elapsed_s = int(os.environ.get("CI_ELAPSED_S", "0"))
-    deadline = math.inf if sys.argv[1:] else time.monotonic() + LATEST_START_S - elapsed_s
+    ci_start = math.inf if sys.argv[1:] else time.monotonic() - elapsed_s
     with ThreadPoolExecutor(os.cpu_count()) as pool:
-        results = list(pool.map(lambda pair: passes(*pair, deadline), [one for one in due if one[0].name not in ALONE]))
-    results += [passes(test, why, deadline) for test, why in due if test.name in ALONE]
+        results = list(pool.map(lambda pair: passes(*pair, ci_start), [one for one in due if one[0].name not in ALONE]))
+    results += [passes(test, why, ci_start) for test, why in due if test.name in ALONE]
     if all(results) and not sys.argv[1:]:
         TURN_FILE.parent.mkdir(parents=True, exist_ok=True)
         TURN_FILE.write_text(f"{share} {output('git', 'rev-parse', 'HEAD')}")

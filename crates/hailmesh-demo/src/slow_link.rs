@@ -42,7 +42,7 @@ pub struct LinkQuality {
     pub jitter: Duration,
     /// The bandwidth, kbit/s.
     pub kbits: Option<u32>,
-    /// The chance of a gap in the signal in each [`GAP_PERIOD`].
+    /// The chance of a gap in the signal in each `GAP_PERIOD`.
     pub gaps: f64,
 }
 

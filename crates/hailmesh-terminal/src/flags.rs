@@ -98,7 +98,7 @@ pub fn is_node_option(option: &Arg) -> bool {
     NODE_OPTIONS.contains(&option.get_id().as_str())
 }
 
-/// The same command, whose `--help` leaves out the flags that only a node uses.
+/// Hides the flags that only a node uses from the `--help` of a command.
 #[must_use]
 pub fn without_node_options(command: Command) -> Command {
     command.mut_args(|option| if is_node_option(&option) { option.hide(true) } else { option })

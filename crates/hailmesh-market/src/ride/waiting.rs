@@ -13,7 +13,7 @@ use crate::seeded_bug::ServiceBug;
 use crate::update::Update;
 use crate::whereabouts::FASTEST_M_MS;
 
-/// Least time at the pickup before a driver may claim a no-show (P9.6).
+/// Minimum time at the pickup before a driver may claim a no-show (P9.6).
 const NO_SHOW_WAIT: Duration = Duration::from_mins(3);
 /// The longest wait that a bill charges (P9.3).
 const WAIT_MAX: Duration = Duration::from_hours(1);

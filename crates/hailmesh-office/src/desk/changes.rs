@@ -28,7 +28,7 @@ impl ClerkAct {
         Self { office, action, booking, detail: AuditDetail::Booking { booking: short_id(booking) } }
     }
 
-    /// The same with the sum that it is about, in minor units. Without a ride, that sum is a fee.
+    /// Adds the sum that the act is about, in minor units. Without a ride, that sum is a fee.
     pub(super) fn with_sum(self, minor: u64, currency: Currency, took_place: bool) -> Self {
         let booking = short_id(self.booking);
         let sum = Money { amount: Amount::from_minor(minor).unwrap_or(Amount::MAX), currency };

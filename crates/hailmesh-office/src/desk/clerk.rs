@@ -39,7 +39,7 @@ pub enum ClerkAction {
     Edit {
         /// The order that the clerk has begun with; without it, the present one.
         seen: Option<Box<Order>>,
-        /// The same with the clerk's changes.
+        /// The order with the clerk's changes.
         order: Box<Order>,
     },
     /// Price the booking again.

@@ -3,12 +3,11 @@
 
 usage: .ci/pictures.py [MAP LAT,LON PICKUP DESTINATION]
 
-The chart comes from docs/matching.csv, and the diagram from Cargo's metadata. With a map and places on it, the
-browser tests tour.py and demo.py also take the screenshots; that needs the build of the tests and `.ci/bundle`.
-Needs Graphviz and the Python package matplotlib.
+The diagram comes from Cargo's metadata. With a map and places on it, the browser tests tour.py and demo.py also
+take the screenshots; that needs the build of the tests and `.ci/bundle`.
+Needs Graphviz and the Python package Pillow.
 """
 
-import csv
 import json
 import shutil
 import subprocess
@@ -16,7 +15,6 @@ import sys
 import tempfile
 from pathlib import Path
 
-import matplotlib.pyplot as plt
 from PIL import Image, ImageOps
 
 ROOT = Path(__file__).resolve().parent.parent
@@ -52,26 +50,6 @@ def town(folder: Path) -> None:
     shot.quantize(method=Image.Quantize.MAXCOVERAGE, kmeans=2).save(PICTURES / "town.png", optimize=True)
 
 
-def chart() -> None:
-    table = csv.DictReader((ROOT / "docs/matching.csv").read_text().splitlines())
-    columns = ["town", "cars", "wait_s", "served", "wait_ratio", "served_gap"]
-    rows = [[row[column] for column in columns] for row in table if row["kind"] == "busy-deciding"]
-    plt.rcParams.update({"svg.fonttype": "none", "svg.hashsalt": "hailmesh"})
-    figure, panels = plt.subplots(1, 2, sharey=True, figsize=(9, 4), layout="constrained")
-    waits = [(float(wait), float(wait) / float(ratio)) for _, _, wait, _, ratio, _ in rows]
-    shares = [(float(served), float(served) - float(gap)) for _, _, _, served, _, gap in rows]
-    for panel, title, pairs in zip(panels, ["Mean wait, seconds", "Riders served, %"], [waits, shares], strict=True):
-        for side, colour in enumerate([GREEN, GREY]):
-            places = [place + 0.4 * side - 0.2 for place in range(len(rows))]
-            panel.barh(places, [pair[side] for pair in pairs], 0.4, color=colour)
-        panel.set(title=title, ymargin=0.01)
-        panel.spines[["top", "right"]].set_visible(False)
-    panels[0].set_yticks(range(len(rows)), [f"{town}, {cars} cars" for town, cars, *_ in rows])
-    panels[0].invert_yaxis()
-    figure.legend(["Hailmesh nodes", "central dispatcher"], loc="outside lower center", ncols=2, frameon=False)
-    figure.savefig(PICTURES / "matching.svg", metadata={"Date": None, "Creator": None})
-
-
 def diagram() -> None:
     packages = json.loads(output("cargo", "metadata", "--no-deps", "--format-version=1"))["packages"]
     lines = []
@@ -97,7 +75,6 @@ Green crates are pure: time and seeds are arguments."]
 if __name__ == "__main__":
     if len(sys.argv) not in (1, 5):
         sys.exit(__doc__)
-    chart()
     diagram()
     if sys.argv[1:]:
         with tempfile.TemporaryDirectory() as temporary:

@@ -127,3 +127,65 @@ tests:
           - { labels: '{alertname="CertificateInvalid"}', value: 1 }
           - { labels: '{alertname="RestoreUnfinished"}', value: 1 }
           - { labels: '{alertname="BackupOverdue"}', value: 1 }
+
+  - name: a healthy fleet
+    interval: 1m
+    input_series:
+      - { series: 'up{job="fleet"}', values: 1+0x60 }
+      - { series: 'hailmesh_fleet_cars_with_problem{job="fleet"}', values: 0+0x60 }
+      - { series: 'hailmesh_fleet_rides_without_position{job="fleet"}', values: 0+0x60 }
+      - { series: 'hailmesh_check_status{job="fleet", check="cars"}', values: 0+0x60 }
+      - { series: 'hailmesh_check_status{job="fleet", check="clock"}', values: 0+0x60 }
+      - { series: 'hailmesh_check_status{job="fleet", check="files"}', values: 0+0x60 }
+      - { series: 'hailmesh_check_status{job="fleet", check="peers"}', values: 0+0x60 }
+      - { series: 'hailmesh_check_status{job="fleet", check="store"}', values: 0+0x60 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 60m
+        exp_samples: []
+
+  - name: a fleet that does not answer
+    interval: 1m
+    input_series:
+      - { series: 'up{job="fleet"}', values: 0+0x3 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - { labels: '{alertname="FleetDown"}', value: 1 }
+
+  - name: a fleet without relays and with a wrong clock
+    interval: 1m
+    input_series:
+      - { series: 'hailmesh_check_status{job="fleet", check="clock"}', values: 2+0x10 }
+      - { series: 'hailmesh_check_status{job="fleet", check="peers"}', values: 2+0x10 }
+      - { series: 'hailmesh_check_status{job="fleet", check="store"}', values: 0+0x10 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="FleetCheckFails"}', value: 2 }
+
+  - name: a free car is in a garage for ten minutes
+    interval: 1m
+    input_series:
+      - { series: 'hailmesh_check_status{job="fleet", check="cars"}', values: 1+0x10 }
+      - { series: 'hailmesh_fleet_cars_with_problem{job="fleet"}', values: 1+0x10 }
+      - { series: 'hailmesh_fleet_rides_without_position{job="fleet"}', values: 0+0x10 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples: []
+
+  - name: a tracker dies during a ride
+    interval: 1m
+    input_series:
+      - { series: 'hailmesh_check_status{job="fleet", check="cars"}', values: 1+0x20 }
+      - { series: 'hailmesh_fleet_cars_with_problem{job="fleet"}', values: 1+0x20 }
+      - { series: 'hailmesh_fleet_rides_without_position{job="fleet"}', values: 1+0x20 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="FleetCarsHaveProblems"}', value: 1 }
+          - { labels: '{alertname="FleetRideWithoutPosition"}', value: 1 }

@@ -1,4 +1,4 @@
-# Alerts for whoever runs relays: rules for Prometheus.
+# Alerts for whoever runs relays or a fleet: rules for Prometheus.
 groups:
   - name: hailmesh-relay
     rules:
@@ -112,7 +112,7 @@ groups:
           summary: "{{ $labels.instance }} does not have the signed map, so new phones get none"
           action: "`hailmesh doctor` says how to put it back."
       - alert: ClockWrong
-        expr: hailmesh_check_status{check="clock"} > 0
+        expr: hailmesh_check_status{job!="fleet", check="clock"} > 0
         for: 5m
         labels: { severity: critical }
         annotations:
@@ -146,3 +146,33 @@ groups:
         annotations:
           summary: "The co-op on {{ $labels.instance }} has no backup of the last two days"
           action: "`systemctl status hailmesh-coop-backup.timer` and `journalctl -u hailmesh-coop-backup` say why."
+  - name: hailmesh-fleet
+    rules:
+      - alert: FleetDown
+        expr: up{job="fleet"} == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "The fleet on {{ $labels.instance }} does not answer, so no car gets rides"
+          action: "Start it again. Its open rides then go on."
+      - alert: FleetCheckFails
+        expr: hailmesh_check_status{job="fleet"} == 2
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "The fleet on {{ $labels.instance }} cannot take rides: its check {{ $labels.check }} fails"
+          action: "`hailmesh doctor` says why."
+      - alert: FleetCarsHaveProblems
+        expr: hailmesh_fleet_cars_with_problem{job="fleet"} > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} cars of the fleet on {{ $labels.instance }} have a problem"
+          action: "`hailmesh status` names each car's problem. Take a car offline when it stops working."
+      - alert: FleetRideWithoutPosition
+        expr: hailmesh_fleet_rides_without_position{job="fleet"} > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value }} rides of the fleet on {{ $labels.instance }} have a car that sends no position"
+          action: "`hailmesh status` names the cars. Call their drivers, and hand over the ride of a car that cannot come."

@@ -14,6 +14,7 @@ pub const SQLITE: &[MigrationFile] = &[
     (3, "next_ride", include_str!("sqlite/0003_next_ride.sql")),
     (4, "no_samples", include_str!("sqlite/0004_no_samples.sql")),
     (5, "slots_by_request", include_str!("sqlite/0005_slots_by_request.sql")),
+    (6, "cars", include_str!("sqlite/0006_cars.sql")),
 ];
 /// The journal in Postgres.
 pub const POSTGRES: &[MigrationFile] = &[
@@ -22,6 +23,7 @@ pub const POSTGRES: &[MigrationFile] = &[
     (3, "next_ride", include_str!("postgres/0003_next_ride.sql")),
     (4, "no_samples", include_str!("postgres/0004_no_samples.sql")),
     (5, "slots_by_request", include_str!("postgres/0005_slots_by_request.sql")),
+    (6, "cars", include_str!("postgres/0006_cars.sql")),
 ];
 /// A co-op's store.
 pub const OFFICE: &[MigrationFile] = &[

@@ -26,6 +26,7 @@ VENUE = (40.7580, -73.9855)
 GOAL = {"lat": 40.7300, "lon": -73.9950}
 POLL_INTERVAL_S = 0.5
 RIDDEN = ("en_route", "arrived")
+CONNECTIONS = "hailmesh_libp2p_swarm_connections_incoming_total"
 
 # Random ports defeat hole punching, as a carrier's routers do.
 NETWORK = """
@@ -79,12 +80,21 @@ class Node:
         self.token = (home / "api-token").read_text().strip()
 
     def ask(self, path, body=None):
+        return json.loads(self.fetch(f"v1/{path}", body))
+
+    def fetch(self, path, body=None, method=None):
         enter(self.machine)
         headers = {"authorization": f"Bearer {self.token}", "content-type": "application/json"}
         headers["idempotency-key"] = "the-only-ride"
-        request = urllib.request.Request(f"{self.url}/v1/{path}", body and json.dumps(body).encode(), headers)
+        data = None if body is None else json.dumps(body).encode()
+        request = urllib.request.Request(f"{self.url}/{path}", data, headers, method=method)
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=60) as answer:
-            return json.load(answer)
+            return answer.read()
+
+    def connections_taken(self):
+        """Counts those whose handshake has failed, too."""
+        lines = self.fetch("metrics").decode().splitlines()
+        return sum(int(line.split()[-1]) for line in lines if line.startswith(CONNECTIONS))
 
     def ride(self):
         """The id of the ride whose car has set out."""
@@ -135,11 +145,16 @@ def sent_bytes():
     return link["stats64"]["tx"]["bytes"]
 
 
-def measure(stack, program, options):
-    draw = random.Random(options.seed)
+def start_relay(stack, program):
+    """Returns the relay and its invite."""
     listen = [f"--listen=/ip4/50.1.0.2/{port}" for port in ("udp/4001/quic-v1", "tcp/4001")]
     relay = Node(stack, program, "relay", "relay", *listen)
-    invite = json.loads(subprocess.check_output([*relay.command, "invite", "--json"]))["invite"]
+    return relay, json.loads(subprocess.check_output([*relay.command, "invite", "--json"]))["invite"]
+
+
+def measure(stack, program, options):
+    draw = random.Random(options.seed)
+    relay, invite = start_relay(stack, program)
 
     def start(machine, role, spread):
         place = [degrees + draw.uniform(-spread, spread) for degrees in VENUE]
@@ -160,6 +175,7 @@ def measure(stack, program, options):
         subprocess.run(limit.split(), check=True)
 
     bytes_before = sent_bytes()
+    connections_before = relay.connections_taken()
     is_over = threading.Event()
     with ThreadPoolExecutor(len(riders) + 3) as pool:
         try:
@@ -171,6 +187,7 @@ def measure(stack, program, options):
             taken = sum(bool(car.ride()) for car in cars)
             waiting = [rider for rider in riders if not rider.ride()]
             sent_mb = (sent_bytes() - bytes_before) / 1e6
+            reconnections = relay.connections_taken() - connections_before
         finally:
             is_over.set()
     for task in tasks:
@@ -178,6 +195,7 @@ def measure(stack, program, options):
     notices = {"refused": "refuses your requests", "told of false cars": "may not exist", "told of load": "overloaded"}
     told = collections.Counter(name for name, text in notices.items() for rider in riders if rider.has_said(text))
     print(f"{program}: {taken} of {len(cars)} cars in {took_s:.0f} s; the relay has sent {sent_mb:.1f} MB")
+    print(f"  reconnections to the relay: {reconnections}")
     print(f"  slowest message to the car {to_car.result():.0f} s, to the rider {to_rider.result():.0f} s")
     print("  riders", ", ".join(f"{it}: {told[it]}" for it in notices))
     print("  waiting riders not told of load:", sum(not rider.has_said("overloaded") for rider in waiting))

@@ -7,7 +7,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
-use crate::process::{Place, program, texts};
+use crate::process::{AT, Place, program, text, texts};
 
 #[test]
 #[cfg_attr(
@@ -50,6 +50,22 @@ fn the_python_example_follows_a_ride_and_saves_its_receipt() {
     assert!(text.ends_with("rider: arrived\nrider: in_progress\nrider: completed\n"), "{text}");
     let facts = place.json(0, &["verify", receipt.to_str().unwrap()]);
     assert!(facts["states"].as_array().unwrap().contains(&"completed".into()), "{facts}");
+}
+
+#[test]
+#[cfg_attr(
+    any(lacks = "time", lacks = "client-generator"),
+    ignore = "slow; set HAILMESH_TEST_ALL=1; needs openapi-python-client, openapi-spec-validator and pytest"
+)]
+fn a_generated_client_of_a_fleet_takes_a_ride() {
+    let place = Place::new("fleet-client");
+    generate(&place, "fleet-openapi.json", "fleet_client");
+    generate(&place, "openapi.json", "hailmesh_client");
+    let _fleet = place.node(&["fleet", "--accept", "ask"]);
+    let invite = place.json(0, &["--home", &text(&place.home("fleet")), "invite"]);
+    let _hotel = place.node(&["rider", "--at", AT, "--bootstrap", invite["invite"].as_str().unwrap()]);
+    let arguments = [file("tests/cli/fleet/whole_ride.py"), place.home("fleet"), place.home("rider")];
+    assert_eq!(run(&place, Command::new(env!("PYTHON")).args(arguments)), "completed\n");
 }
 
 fn file(name: &str) -> PathBuf {

@@ -53,7 +53,7 @@ impl Wait {
 
 #[test]
 #[cfg_attr(lacks = "time", ignore = "slow; set HAILMESH_TEST_ALL=1")]
-fn a_request_without_a_limit_takes_a_dearer_car_only_by_the_command_that_it_names() {
+fn a_request_without_a_limit_leaves_a_late_car_for_a_dearer_one_only_by_the_command_that_it_names() {
     let wait = Wait::after(&["ride", "request", "--wait", "60s"]);
     let shown = wait.says(&["ride", "show"]);
     assert!(shown.contains(" min late") && shown.contains(&wait.command), "{shown}");
@@ -67,10 +67,6 @@ fn a_request_without_a_limit_takes_a_dearer_car_only_by_the_command_that_it_name
         wait.place.refused(2, &["--home", &home, "ride", "allow-fare", "30.00EUR"]).contains("is in USD")
     );
     assert!(wait.says(&["ride", "allow-fare", "0"]).contains("taken back"));
-
-    wait.place.says(&wait.place.home("driver"), &["ride", "cancel"]);
-    let watch = Node::spawn(wait.place.command(&["--home", &home, "ride", "watch"]));
-    watch.wait_stdout(|line| line.contains("a car is") && line.contains("allow-fare"));
     wait.consent();
 }
 

@@ -315,11 +315,11 @@ pub(crate) async fn wait_metric(home: &Path, name: &str, value: usize) {
 async fn the_dashboard_and_the_alerts_name_metrics_that_exist() {
     let place = Place::new("metrics");
     // Some appear only when there is something to count.
-    let nodes = [place.driver(&[]), place.rider(&[]), place.node(&["relay"])];
+    let nodes = [place.driver(&[]), place.rider(&[]), place.node(&["relay"]), place.node(&["fleet"])];
     place.wait_offer(&place.home("rider"));
     let office = Office::init("desk-metrics");
     let _serving = office.serve();
-    let homes = [place.home("rider"), place.home("relay"), office.place.home("relay")];
+    let homes = [place.home("rider"), place.home("relay"), place.home("fleet"), office.place.home("relay")];
     let read = || homes.iter().map(|home| api_answer(home, "/metrics")).collect::<String>();
     until(async || read().contains("check=\"desk\"").into(), |has_desk| has_desk == true).await;
     let metrics = read();

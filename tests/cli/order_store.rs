@@ -72,6 +72,10 @@ async fn damaged_orders_fail_the_health_checks_and_are_kept() {
     let token = fs::read_to_string(home.join("api-token")).unwrap();
     let refusal = get(&client.file().url, token.trim(), "/v1/orders/any");
     assert!(refusal.contains(r#""code":"store_unavailable""#), "{refusal}");
+    // A request still reaches the market, which refuses it because of the home's open ride.
+    let (_, error) =
+        texts(&place.run(&["--home", &text(&home), "ride", "request", "--from", "40.7590,-73.9845"]));
+    assert!(error.contains("another ride is under way"), "{error}");
 }
 
 #[test]

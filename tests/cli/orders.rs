@@ -3,7 +3,7 @@
 use hailmesh_tests::process::Signal;
 use serde_json::Value;
 
-use crate::process::{Place, text, texts};
+use crate::process::{AT, Node, Place, text, texts};
 
 const TRIP: [&str; 4] = ["--from", "40.7590,-73.9845", "--to", "40.7484,-73.9857"];
 
@@ -120,16 +120,57 @@ fn a_request_that_is_repeated_after_a_restart_sends_no_second_car() {
 }
 
 #[test]
-fn a_search_that_a_restart_has_ended_keeps_its_id() {
+fn a_request_goes_on_after_a_restart_and_keeps_its_id() {
     let place = Place::new("interrupted");
     let rider = place.node(&["rider", "--at", TRIP[1]]);
-    let request = [&["ride", "request", "--idempotency-key", "17"], &TRIP[..]].concat();
+    let request = [&["ride", "request", "--idempotency-key", "#17/a", "--wait", "2m"], &TRIP[..]].concat();
     let asking = place.start(&request);
     asking.wait_line("still looking");
     let id = place.newest(&place.home("rider"))["ride_id"].take();
     assert_eq!(rider.terminate(), Some(0));
     let _driver = place.driver(&[]);
     let _rider = place.rider(&[]);
-    assert_eq!(place.json(0, &["ride", "show", id.as_str().unwrap()])["state"], "expired");
+    wait_feed(&place, ": firm");
     assert_eq!(place.json(0, &request)["ride_id"], id);
+}
+
+#[test]
+fn a_request_without_a_car_has_the_same_answer_after_a_restart() {
+    let place = Place::new("unserved");
+    let rider = place.node(&["rider", "--at", TRIP[1]]);
+    let request = [&["ride", "request", "--idempotency-key", "17", "--wait", "1s"], &TRIP[..]].concat();
+    let first = place.json(4, &request);
+    rider.kill();
+    let _rider = place.node(&["rider", "--at", TRIP[1]]);
+    let again = place.json(4, &request);
+    assert_eq!([&again["ride_id"], &again["state"]], [&first["ride_id"], &first["state"]]);
+    let other_trip = place.refused(1, &["ride", "request", "--idempotency-key", "17", "--from", TRIP[3]]);
+    assert!(other_trip.contains("the key \"17\" belongs to another trip"), "{other_trip}");
+}
+
+/// The market itself searches on only after the first driver has cancelled (P8.16).
+#[test]
+fn a_request_gets_a_third_car_after_two_have_cancelled() {
+    let place = Place::new("third-car");
+    let mut nodes = vec![place.driver(&[]), place.rider(&[])];
+    let (rider, mut car) = (place.home("rider"), place.home("driver"));
+    place.wait_offer(&rider);
+    place.says(&rider, &[&["ride", "request", "--wait", "2m"], &TRIP[..]].concat());
+    let watch = Node::spawn(place.command(&["--home", &text(&rider), "ride", "watch", "--json"]));
+    let invite = place.says(&rider, &["invite"]);
+    let mut agreements = Vec::new();
+    for next in [Some("second"), Some("third"), None] {
+        let coming = watch.wait_stdout(|line| {
+            let ride: Value = serde_json::from_str(line).unwrap_or_default();
+            ride["state"] == "en_route" && !agreements.contains(&ride["agreement"])
+        });
+        agreements.push(serde_json::from_str::<Value>(&coming).unwrap()["agreement"].take());
+        assert_eq!(agreements.last(), Some(&place.newest(&car)["agreement"]));
+        let Some(next) = next else { break };
+        place.says(&car, &["ride", "cancel"]);
+        car = place.path(next);
+        nodes.push(place.node(&["--home", &text(&car), "driver", "--at", AT, "--bootstrap", invite.trim()]));
+    }
+    let orders = place.json(0, &["--home", &text(&rider), "order", "list"]);
+    assert_eq!(orders["items"][0]["personal"], true, "{orders}");
 }

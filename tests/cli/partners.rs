@@ -10,7 +10,7 @@ const MACHINES: &str = "line first 1; line second 2; line phone 3; router car 4
 const FIRST: &str = "/ip4/50.1.0.2/tcp/4001";
 const SECOND: &str = "/ip6/2a00:2::2/tcp/4001";
 
-fn start(internet: &mut Internet, machine: &str, role: &[&str], relay: &str) -> Node {
+pub(crate) fn start(internet: &mut Internet, machine: &str, role: &[&str], relay: &str) -> Node {
     internet.go_to(machine);
     let home = text(&internet.place.path(machine));
     let listen = ["--listen", "/ip4/0.0.0.0/tcp/4001", "--listen", "/ip6/::/tcp/4001"];

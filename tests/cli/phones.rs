@@ -58,6 +58,7 @@ scenarios! {
     a_ride_outlasts_its_tab_its_relay_its_bundle_and_a_locked_screen: ["one_ride_through_everything"];
     two_browsers_ride_after_a_rude_one_and_without_their_first_relay: ["two_browsers"];
     two_browsers_ride_at_different_relays: ["at_different_relays"];
+    a_browser_rides_with_a_fleet_through_its_port: ["with_a_fleet"];
     browsers_on_a_slow_line_keep_one_connection_and_ride: ["slow_lines", "300"];
     a_riders_tab_closes_at_each_step_of_the_handshake: ["closed_at_each_step", "rider"];
     a_drivers_tab_closes_at_each_step_of_the_handshake: ["closed_at_each_step", "driver"];

@@ -145,13 +145,14 @@ fn a_rider_that_is_killed_while_it_searches_binds_neither_side() {
     let rider = place.rider(&[]);
     let home = place.home("rider");
     place.wait_offer(&home);
-    let args = ["ride", "request", "--from", FROM, "--to", TO, "--json"];
+    let args = ["ride", "request", "--from", FROM, "--to", TO, "--wait", "2m", "--json"];
     let request = Node::spawn(place.command(&args));
     _driver.wait_stdout(|line| line.contains("\"asked\""));
     rider.kill();
     assert_eq!(request.ended(), Some(3), "its node is gone");
     let rider = place.rider(&[]);
-    let open = place.json(0, &["--home", &text(&home), "status"]);
-    assert!(open["rides"].as_array().is_some_and(Vec::is_empty), "{open}");
+    let orders = place.json(0, &["--home", &text(&home), "order", "list"]);
+    let order = &orders["items"][0];
+    assert!(order["order_state"] == "searching" && order["ride"]["agreement"].is_null(), "{orders}");
     assert_eq!(rider.terminate(), Some(0));
 }

@@ -55,7 +55,7 @@ fn a_run_prints_the_document_of_the_contract_and_writes_its_report() {
         fields(&document),
         "currency knowledge peak_rss_mib real_node_settings requests runs scenario start_s wall_s"
     );
-    assert_eq!(document["real_node_settings"], false);
+    assert_eq!(document["real_node_settings"], true);
     assert_eq!(document["scenario"], "town");
     let runs = document["runs"].as_array().expect("runs");
     let named: Vec<(&str, u64)> = runs

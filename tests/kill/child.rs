@@ -14,7 +14,7 @@ use hailmesh_market::{Record, Role};
 use hailmesh_net::{Tap, Tapped};
 use hailmesh_node::home::Home;
 use hailmesh_node::keys::IdentityKey;
-use hailmesh_node::{FailPoint, FailPoints, Node, NodeConfig, NodeHandle};
+use hailmesh_node::{FailPoint, FailPoints, Node, NodeConfig, NodeHandle, StartError};
 use hailmesh_sim::checker::{clause_of, clears, queued};
 use hailmesh_types::{PublicKey, StatementId};
 use prometheus_client::registry::Registry;
@@ -22,6 +22,7 @@ use tokio::sync::mpsc;
 use tokio::time::{MissedTickBehavior, interval};
 
 use crate::fault::{BEFORE, copy_journal};
+use crate::fleet::Fleet;
 use crate::person::{Look, Person};
 use crate::plan::{FailAt, Moment};
 use crate::scenario::scenario;
@@ -37,6 +38,8 @@ pub(crate) const STORE: &str = "HAILMESH_KILL_STORE";
 pub(crate) const AT: &str = "HAILMESH_KILL_AT";
 pub(crate) const KEEP_BEFORE: &str = "HAILMESH_KILL_KEEP_BEFORE";
 pub(crate) const RATED: &str = "HAILMESH_KILL_RATED";
+/// It is a car of a fleet.
+pub(crate) const IN_FLEET: &str = "HAILMESH_KILL_IN_FLEET";
 /// This is not its first process.
 pub(crate) const AGAIN: &str = "HAILMESH_KILL_AGAIN";
 
@@ -68,19 +71,12 @@ async fn child() {
     settings.store.url = setting(STORE);
     let watch = Watch::new(role, setting(AT), setting(KEEP_BEFORE).map(|_| home.clone()));
     let deadline = Instant::now() + LOCK_TIMEOUT;
-    let (node, task) = loop {
+    let (node, fleet) = loop {
         let home = Home::open(&home).expect("a home");
         let identity = IdentityKey::load_or_create(&home, None).expect("an identity");
         let (settings, registry) = (settings.clone(), Registry::default());
         let config = NodeConfig { role: Some(role), settings, home: Some(home), identity, registry };
-        let started = Node::start_with_fail_points(config, watch.points(), |network| {
-            // The default network, with shorter heartbeat and redial intervals.
-            network.gossip.heartbeat = Duration::from_millis(200);
-            network.gossip.heartbeat_delay = Duration::from_millis(50);
-            network.discovery.redial_min = Duration::from_millis(200);
-            network.tap = Some(Tap::new(tell));
-        });
-        match started.await {
+        match start(config, watch.points()).await {
             Ok(started) => break started,
             Err(error) if error.exit_code() == 6 && Instant::now() < deadline => {
                 tokio::time::sleep(POLL_INTERVAL).await;
@@ -89,13 +85,33 @@ async fn child() {
         }
     };
     let person = Person::new(scenario, role, setting(RATED).is_some(), setting(AGAIN).is_none());
-    live(&node, person).await;
+    let entrance = fleet.as_ref().map_or(&node, Fleet::node);
+    if fleet.is_some() {
+        say(&format!("FLEET {}", entrance.status().await.expect("a node that runs").snapshot.peer));
+    }
+    live(&node, entrance, person).await;
     node.shutdown().await;
-    task.await.expect("the loop ends").expect("in order");
+    if let Some(fleet) = fleet {
+        fleet.stop().await;
+    }
     if watch.is_doomed() {
         std::future::pending::<()>().await;
     }
     say("ENDED");
+}
+
+async fn start(config: NodeConfig, points: FailPoints) -> Result<(NodeHandle, Option<Fleet>), StartError> {
+    if setting(IN_FLEET).is_some() {
+        return Fleet::start(config, points).await.map(|(car, fleet)| (car, Some(fleet)));
+    }
+    let started = Node::start_with_fail_points(config, points, |network| {
+        // The default network, with shorter heartbeat and redial intervals.
+        network.gossip.heartbeat = Duration::from_millis(200);
+        network.gossip.heartbeat_delay = Duration::from_millis(50);
+        network.discovery.redial_min = Duration::from_millis(200);
+        network.tap = Some(Tap::new(tell));
+    });
+    Ok((started.await?.0, None))
 }
 
 /// What this process is told.
@@ -124,13 +140,13 @@ fn tell(tapped: Tapped<'_>) {
 }
 
 /// Until somebody says that it is over.
-async fn live(node: &NodeHandle, mut person: Person) {
+async fn live(node: &NodeHandle, entrance: &NodeHandle, mut person: Person) {
     let mut said = String::new();
     // The first look is at what the journal gave back.
     look(node, &mut person, &mut said, 0).await;
     receipts(node).await;
     let status = node.status().await.expect("a node that runs");
-    say(&format!("READY {} {}", status.snapshot.peer, node.invite().await.expect("it listens")));
+    say(&format!("READY {} {}", status.snapshot.peer, entrance.invite().await.expect("it listens")));
     let mut told = told();
     let mut every = interval(POLL_INTERVAL);
     every.set_missed_tick_behavior(MissedTickBehavior::Delay);

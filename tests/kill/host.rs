@@ -61,6 +61,8 @@ pub(crate) struct Host {
     home: PathBuf,
     /// Where the journal is, when it is not a file in the home.
     store: Option<String>,
+    /// Whether the node is a car of a fleet.
+    is_car: bool,
     process: Option<Process>,
     /// How often it was started.
     pub(crate) starts: usize,
@@ -84,12 +86,13 @@ pub(crate) struct Host {
 }
 
 impl Host {
-    pub(crate) fn new(name: Name, role: Role, home: PathBuf, store: Option<String>) -> Self {
+    pub(crate) fn new(name: Name, role: Role, home: PathBuf, store: Option<String>, is_car: bool) -> Self {
         Self {
             name,
             role,
             home,
             store,
+            is_car,
             process: None,
             starts: 0,
             peer: None,
@@ -123,6 +126,7 @@ impl Host {
             .env(child::BOOTSTRAP, bootstrap)
             .env(child::RATED, if self.has_rated { "yes" } else { "" })
             .env(child::AGAIN, if self.starts > 0 { "yes" } else { "" })
+            .env(child::IN_FLEET, if self.is_car { "yes" } else { "" })
             .env("RUST_BACKTRACE", "1")
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
@@ -202,7 +206,8 @@ impl Host {
         };
         let store = Store::open(&url, &identity.public(), Options::default()).await;
         let store = store.map_err(|error| format!("the journal cannot be opened: {error}"))?;
-        let records: Result<Vec<Record>, _> = store.load().await;
+        let part = store.part(crate::fleet::CAR).filter(|_| self.is_car);
+        let records: Result<Vec<Record>, _> = part.as_ref().unwrap_or(&store).load().await;
         store.close().await;
         std::fs::remove_dir_all(&copy).ok();
         records.map(Journal::of).map_err(|error| format!("the journal cannot be read: {error}"))

@@ -13,6 +13,7 @@
 mod audit;
 mod child;
 mod fault;
+mod fleet;
 mod host;
 mod person;
 mod plan;
@@ -36,6 +37,8 @@ const POSTGRES_KILLS: usize = 50;
 /// Enough for one at each clause of each side.
 const QUICK_KILLS: usize = 20;
 
+/// Those that only a rider writes.
+const RIDER_CLAUSES: [&str; 3] = ["W4", "W5", "W6"];
 /// A case that every ride reaches: the driver dies after it has sent ACCEPT.
 const EXAMPLE: &str = "sqlite/ride/0.W1.0.sent/0.0";
 
@@ -66,7 +69,8 @@ fn report(kept: Kept, survey: &Survey, wanted: usize) {
     let clauses = survey.clauses();
     for clause in clauses_of(include_str!("../../docs/protocol.md")) {
         // Nobody here gives cause for evidence.
-        let occurs = clause == "W11" || clauses.contains(clause.as_str());
+        let is_of_rider = RIDER_CLAUSES.contains(&clause.as_str());
+        let occurs = clause == "W11" || kept.is_fleet() && is_of_rider || clauses.contains(clause.as_str());
         assert!(occurs, "nobody was killed at {clause}");
     }
 }
@@ -86,6 +90,17 @@ async fn postgres_processes_are_killed_at_every_point() {
     let search = move || search(Kept::Postgres, wanted, seed, Some(&url));
     let survey = tokio::task::spawn_blocking(search).await.expect("no case panics");
     report(Kept::Postgres, &survey, wanted);
+}
+
+#[tokio::test]
+#[cfg_attr(any(lacks = "time", lacks = "postgres"), ignore = "slow; set HAILMESH_TEST_ALL=1; needs Postgres")]
+async fn a_fleet_is_killed_at_every_point_in_both_stores() {
+    let server = Server::start().await;
+    for kept in [Kept::SqliteFleet, Kept::PostgresFleet] {
+        let (wanted, seed, url) = (kills(POSTGRES_KILLS), seed(), server.url.clone());
+        let survey = tokio::task::spawn_blocking(move || search(kept, wanted, seed, Some(&url)));
+        report(kept, &survey.await.expect("no case panics"), wanted);
+    }
 }
 
 /// Every fault is made at bindings and ends of both sides, where it can do harm.
@@ -114,10 +129,7 @@ fn seeded_faults_are_found() {
 async fn one_case_by_its_name() {
     let name = std::env::var("HAILMESH_KILL_ONLY").unwrap_or_else(|_| EXAMPLE.to_owned());
     let plan: Plan = name.parse().unwrap();
-    let server = match plan.kept {
-        Kept::Sqlite => None,
-        Kept::Postgres => Some(Server::start().await),
-    };
+    let server = if plan.kept.is_postgres() { Some(Server::start().await) } else { None };
     let url = server.as_ref().map(|server| server.url.clone());
     let run = move || search::run_in_turn(&plan, url.as_deref(), true);
     let ran = tokio::task::spawn_blocking(run).await.expect("no case panics");

@@ -17,15 +17,28 @@ pub(crate) enum Kept {
     Sqlite,
     /// A schema for each, on one server.
     Postgres,
+    /// The same, where the driver is a car on the shared journal of a fleet.
+    SqliteFleet,
+    PostgresFleet,
 }
 
 impl Kept {
-    const ALL: [Self; 2] = [Self::Sqlite, Self::Postgres];
+    const ALL: [Self; 4] = [Self::Sqlite, Self::Postgres, Self::SqliteFleet, Self::PostgresFleet];
+
+    pub(crate) const fn is_postgres(self) -> bool {
+        matches!(self, Self::Postgres | Self::PostgresFleet)
+    }
+
+    pub(crate) const fn is_fleet(self) -> bool {
+        matches!(self, Self::SqliteFleet | Self::PostgresFleet)
+    }
 
     pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Sqlite => "sqlite",
             Self::Postgres => "postgres",
+            Self::SqliteFleet => "sqlite-fleet",
+            Self::PostgresFleet => "postgres-fleet",
         }
     }
 }

@@ -9,12 +9,14 @@ use hailmesh_types::StatementId;
 
 use crate::audit::{Audit, Heard, Violation};
 use crate::host::{Host, Look, News, Point};
-use crate::plan::{Kept, Moment, Name, Plan};
+use crate::plan::{Moment, Name, Plan};
 
 /// How long both sides may take until they agree on all ends and no message is in flight:
 /// with a crash, and on a machine that is busy with other cases.
 const SETTLE_TIMEOUT: Duration = Duration::from_secs(90);
-/// The same for a seeded fault, where the end does not matter.
+/// A rider mails what a fleet's car has missed, and each side fetches its mail once a minute.
+const FLEET_SETTLE_TIMEOUT: Duration = Duration::from_secs(210);
+/// The time for a seeded fault, where the end does not matter.
 const FAULTY_SETTLE_TIMEOUT: Duration = Duration::from_secs(12);
 /// How long a process that has sent a statement waits for its reception before the kill.
 const RECEPTION_TIMEOUT: Duration = Duration::from_millis(500);
@@ -57,6 +59,8 @@ struct Stage<'a> {
     /// The number of the last query to all nodes, and whether it is open.
     asked: (u64, bool),
     is_ending: bool,
+    /// The transport identity of a fleet's own node.
+    fleet_node: Option<String>,
     transcript: Option<Vec<String>>,
 }
 
@@ -64,9 +68,10 @@ struct Stage<'a> {
 pub(crate) fn run(plan: &Plan, folder: &Path, postgres: Option<&str>, is_told: bool) -> Ran {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
     let (tell, news) = channel();
-    let store = postgres.filter(|_| plan.kept == Kept::Postgres).map(str::to_owned);
+    let store = postgres.filter(|_| plan.kept.is_postgres()).map(str::to_owned);
     let host = |name: Name, role: Role| {
-        Host::new(name, role, folder.join(format!("{name}-{}", role.name())), store.clone())
+        let is_car = plan.kept.is_fleet() && role == Role::Driver;
+        Host::new(name, role, folder.join(format!("{name}-{}", role.name())), store.clone(), is_car)
     };
     let mut stage = Stage {
         plan,
@@ -81,6 +86,7 @@ pub(crate) fn run(plan: &Plan, folder: &Path, postgres: Option<&str>, is_told: b
         was_heard: false,
         asked: (0, false),
         is_ending: false,
+        fleet_node: None,
         transcript: is_told.then(Vec::new),
     };
     stage.start(0);
@@ -137,7 +143,8 @@ impl Stage<'_> {
 
     /// Runs until all processes have ended, or until the timeout.
     fn watch(&mut self, runtime: &tokio::runtime::Runtime) {
-        let timeout = if self.plan.fault.is_some() { FAULTY_SETTLE_TIMEOUT } else { SETTLE_TIMEOUT };
+        let usual = if self.plan.kept.is_fleet() { FLEET_SETTLE_TIMEOUT } else { SETTLE_TIMEOUT };
+        let timeout = if self.plan.fault.is_some() { FAULTY_SETTLE_TIMEOUT } else { usual };
         let mut deadline = self.began + timeout;
         while !self.hosts.iter().all(|host| host.has_ended) {
             let mut next = deadline;
@@ -273,6 +280,7 @@ impl Stage<'_> {
                     self.points.push(Point { host: name, batch, queued, records });
                 }
             }
+            "FLEET" => self.fleet_node = Some(rest.to_owned()),
             "SOON" => self.kill(),
             "AT" => {
                 let sent: Vec<StatementId> = rest
@@ -284,6 +292,10 @@ impl Stage<'_> {
             }
             "FRAME" => {
                 let Some((peer, frame)) = rest.split_once(' ') else { return };
+                // A fleet's own node only keeps mail.
+                if self.fleet_node.as_deref() == Some(peer) {
+                    return;
+                }
                 let Some(heard) = Heard::frame(name, peer, frame) else {
                     return self.audit.violation("R", format!("host {name} got the invalid frame {rest:?}"));
                 };

@@ -100,11 +100,11 @@ pub(crate) fn points(
     scenarios.iter().copied().zip(ran.into_iter().map(|ran| ran.points)).collect()
 }
 
-/// Every point with every moment.
+/// Every point with every moment. With a fleet, only that is killed.
 pub(crate) fn cases(kept: Kept, points: &[(Scenario, Vec<Point>)]) -> Vec<(Plan, Point)> {
     let mut cases = Vec::new();
     for (scenario, points) in points {
-        for point in points {
+        for point in points.iter().filter(|point| point.host == 0 || !kept.is_fleet()) {
             for moment in Moment::ALL {
                 if moment == Moment::Heard && !point.queued {
                     continue;

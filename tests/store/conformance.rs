@@ -12,6 +12,7 @@ use hailmesh_types::Role;
 use hailmesh_wire::{Kind, Outcome, RideState};
 
 use crate::contacts::only_contacts_of_ended_rides_are_erased;
+use crate::fleet::each_car_has_one_live_slot_and_a_conflict_is_its_own;
 use crate::next_ride::only_a_proven_boarding_opens_the_next_slot;
 use crate::orders::{
     orders_come_back_and_each_write_can_be_repeated, orders_share_the_transaction_of_records,
@@ -67,6 +68,7 @@ suite!(
     references_may_point_forward,
     several_drivers_and_riders,
     only_a_proven_boarding_opens_the_next_slot,
+    each_car_has_one_live_slot_and_a_conflict_is_its_own,
     an_erased_key_stays_erased,
     only_the_newest_ended_slots_are_recovered,
     rides_are_recovered_while_they_have_mail,

@@ -15,6 +15,7 @@ mod conformance;
 mod contacts;
 mod crash;
 mod files;
+mod fleet;
 mod key_value;
 mod next_ride;
 mod orders;

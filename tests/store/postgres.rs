@@ -82,7 +82,9 @@ async fn the_statistics_get_no_sample_of_a_name_and_a_migration_drops_those_that
     // The journal before that migration.
     let undo =
         COLUMNS.map(|(table, column)| format!("ALTER TABLE {table} ALTER {column} SET STATISTICS -1;"));
-    let undo = undo.concat() + "DELETE FROM _sqlx_migrations WHERE version = 4; ANALYZE";
+    let plain_feed = "ALTER TABLE feed ALTER car DROP EXPRESSION, ALTER ride DROP EXPRESSION, \
+                      ALTER car_number DROP EXPRESSION;";
+    let undo = undo.concat() + plain_feed + "DELETE FROM _sqlx_migrations WHERE version = 4; ANALYZE";
     sqlx::raw_sql(AssertSqlSafe(undo)).execute(&mut admin).await.expect("written");
     assert_eq!(sampled(&mut admin).await, COLUMNS.len());
     let store = place.reopen(store).await;

@@ -13,9 +13,9 @@ fn the_demo_and_the_sdk_compile_few_crates() {
     let sdk =
         |feature| units("hailmesh-sdk", &["-p", "hailmesh-sdk", "--no-default-features", "-F", feature]);
     for (build, units, limit) in [
-        ("cargo demo", units_of_alias("demo"), 445),
-        ("the SDK with `sim`", sdk("sim"), 139),
-        ("the SDK with `node`", sdk("node"), 387),
+        ("cargo demo", units_of_alias("demo"), 451),
+        ("the SDK with `sim`", sdk("sim"), 140),
+        ("the SDK with `node`", sdk("node"), 395),
     ] {
         let packages: BTreeSet<String> = units.into_iter().map(|(package, _)| package).collect();
         assert!(

@@ -13,7 +13,8 @@ const DIRECTION: &[(&str, &[&str])] = &[
     ("hailmesh-market", &["hailmesh-wire", "hailmesh-types"]),
     ("hailmesh-migrations", &[]),
     ("hailmesh-store", &["hailmesh-market", "hailmesh-migrations", "hailmesh-wire", "hailmesh-types"]),
-    ("hailmesh-coop", &["hailmesh-market", "hailmesh-wire", "hailmesh-types"]),
+    ("hailmesh-order", &["hailmesh-market", "hailmesh-wire", "hailmesh-types"]),
+    ("hailmesh-coop", &["hailmesh-market", "hailmesh-order", "hailmesh-wire", "hailmesh-types"]),
     (
         "hailmesh-office",
         &[
@@ -23,6 +24,7 @@ const DIRECTION: &[(&str, &[&str])] = &[
             "hailmesh-coop",
             "hailmesh-migrations",
             "hailmesh-node",
+            "hailmesh-order",
             "hailmesh-region",
             "hailmesh-site",
             "hailmesh-terminal",
@@ -57,6 +59,7 @@ const DIRECTION: &[(&str, &[&str])] = &[
         &[
             "hailmesh-coop",
             "hailmesh-node",
+            "hailmesh-order",
             "hailmesh-pay",
             "hailmesh-region",
             "hailmesh-rt",
@@ -126,6 +129,7 @@ const DIRECTION: &[(&str, &[&str])] = &[
         "hailmesh-sim",
         &[
             "hailmesh-market",
+            "hailmesh-order",
             "hailmesh-osm",
             "hailmesh-roads",
             "hailmesh-town",
@@ -138,6 +142,7 @@ const DIRECTION: &[(&str, &[&str])] = &[
         &[
             "hailmesh-coop",
             "hailmesh-market",
+            "hailmesh-order",
             "hailmesh-roads",
             "hailmesh-sim",
             "hailmesh-wire",
@@ -181,6 +186,7 @@ const DIRECTION: &[(&str, &[&str])] = &[
             "hailmesh-market",
             "hailmesh-net",
             "hailmesh-node",
+            "hailmesh-order",
             "hailmesh-pay",
             "hailmesh-region",
             "hailmesh-roads",
@@ -199,8 +205,9 @@ const DIRECTION: &[(&str, &[&str])] = &[
 ];
 
 /// The crates without a clock, a network and a database.
-const PURE: [&str; 10] = [
+const PURE: [&str; 11] = [
     "hailmesh-coop",
+    "hailmesh-order",
     "hailmesh-types",
     "hailmesh-wire",
     "hailmesh-market",

@@ -22,7 +22,7 @@ const CYCLES: [(&str, &str, usize); 16] = [
     ("hailmesh-sim", "city::engine::open::rides", 2),
     ("hailmesh-sim-tools", "trip_files::columns", 4),
     ("hailmesh-sim-tools", "trip_files::recorded", 5),
-    ("hailmesh-store", "native::archive", 5),
+    ("hailmesh-store", "native::archive", 4),
     ("hailmesh-store", "native::sql::orders", 3),
     ("hailmesh-wire", "any", 15),
 ];

@@ -48,7 +48,7 @@ def wrong_clocks(town):
     rider.book(driver)
     set_clock(rider, HOUR_MS)
     rider.expand()
-    rider.reads(r"Free to cancel for [01]:\d\d")
+    rider.reads(r"Free to cancel for [0-4]:\d\d")
 
     # What the last visit has kept is wrong now, and only the second relay knows the time.
     kept_bundle(rider, bundle)

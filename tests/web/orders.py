@@ -137,9 +137,10 @@ def in_a_silent_car(town):
 def a_second_car(town):
     """The dearer car that the rider takes for a silent one starts without the code, and claims its fare."""
     relay, rider = with_silent_car(town)
+    rider.press("^In no car")
+    rider.sees("heading", "No other car is free now")
     dearer = ("--tariff", "base=3.50,km=1.40,min=0.30,minimum=6.50,currency=USD")
     second = town.driver(relay, *dearer, HAILMESH_DRIVER__VEHICLE__PLATE="BB-22")
-    rider.press("^In no car")
     rider.sees("button", "^Take this car")
     rider.look("orders-another-car")
     rider.press("^Take this car")

@@ -13,6 +13,7 @@ import pathlib
 import re
 import time
 import urllib.parse
+import urllib.request
 
 from app import free_port
 from browsers import launch
@@ -229,7 +230,7 @@ def two_browsers(town):
         rude.book(driver)
         # Only a hold of more than a second counts.
         rude.expand()
-        rude.reads("Free to cancel for 1:(5[0-7]|[0-4])")
+        rude.reads("Free to cancel for 4:(5[0-7]|[0-4])")
         rude.press("Cancel ride")
         rude.press("Yes, cancel")
         rude.press("^Done")
@@ -276,6 +277,34 @@ def at_different_relays(town):
     driver.press("Finish the ride")
     rider.press("^Agree")
     assert "valid receipt" in rider.saved_receipt(relays[0])
+
+
+def with_a_fleet(town):
+    """The site's relay leads the browser to the one port of a fleet."""
+    relay = town.relay()
+    fleet = town.node("fleet", "--bootstrap", relay.run("invite"), "--pause-after", "10m")
+    home = pathlib.Path(fleet.env["HAILMESH_HOME"])
+    url, token = json.loads((home / "api.json").read_text())["url"], (home / "api-token").read_text().strip()
+
+    def call(method, path, body=None):
+        headers = {"Authorization": f"Bearer {token}", "Content-Type": "application/json"}
+        request = urllib.request.Request(f"{url}/v1/{path}", json.dumps(body or {}).encode(), headers, method=method)
+        with urllib.request.urlopen(request) as answer:
+            return json.load(answer)
+
+    rider = town.phone(relay.link)
+    rider.locate()
+    call("PUT", "cars/17", {"vehicle": {"plate": "HM 17"}})
+    call("PUT", "cars/17/position", {"lat": 40.758, "lon": -73.9855})
+    rider.reads("1 car near you")
+    rider.book()
+    code = rider.boarding_code()
+    ride = "cars/17/rides/" + call("GET", "feed?after=0&wait=30s")["items"][0]["ride_id"]
+    call("POST", f"{ride}/board", {"code": code})
+    rider.sees("heading", "On the way")
+    call("POST", f"{ride}/complete?sure=true")
+    rider.press("^Agree")
+    assert "valid receipt" in rider.saved_receipt(relay)
 
 
 def slow_lines(town, one_way_ms):
@@ -454,5 +483,5 @@ def requests_of_a_ride(town, link, invite):
 
 if __name__ == "__main__":
     alone = [one_ride_through_everything, two_browsers, storage_fails, a_car_beyond_the_limit, recorded_times]
-    alone.append(at_different_relays)
+    alone += [at_different_relays, with_a_fleet]
     main([*alone, slow_lines, closed_at_each_step, behind_routers, a_far_car, requests_of_a_ride], __doc__)

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use hailmesh_coop::RideProof;
 use hailmesh_node::RIDES_MAX;
-use hailmesh_node::market::{RideId, RideView};
+use hailmesh_node::market::{RideId, RideNotes, RideView};
 use hailmesh_node::wire::{Balance, RideAccount, RideState};
 use hailmesh_types::{Amount, Currency, Timestamp};
 
@@ -25,7 +25,7 @@ pub struct RideEarnings {
     pub ride: RideView,
     /// The currency of its fare.
     pub currency: Currency,
-    /// The fare or fee, without the tip.
+    /// The fare or fee, without the tip, and less a late refund that was not owed.
     pub total: u64,
     /// What the rider has meant as a tip.
     pub tip: u64,
@@ -53,7 +53,7 @@ impl RideEarnings {
         let taximeter_sum = account.taximeter_sum();
         Some(Self {
             currency: account.currency(),
-            total: account.income().amount.minor(),
+            total: account.income().amount.saturating_sub(account.credit()).minor(),
             tip: account.tip.amount.minor(),
             claimed: account.uncollected_claim().amount.minor(),
             is_driver_signed: account.is_income_unsigned(),
@@ -121,7 +121,7 @@ impl Account {
         Ok(self.rides_of_period(from_ms, to_ms).await?.into_iter().filter_map(RideEarnings::of).collect())
     }
 
-    /// All rides that began in a period, newest first.
+    /// All rides that began in a period, newest first. Their accounts have the late entries.
     ///
     /// # Errors
     /// When the journal may lack some of them, or cannot be read.
@@ -129,7 +129,10 @@ impl Account {
         let page = |before, limit| async move {
             Ok(self.node().rides_page(before, limit).await.map(|page| (page.items, page.next))?)
         };
-        self.read_period(from_ms..to_ms, page, |ride| ride).await
+        let (mut rides, late) =
+            (self.read_period(from_ms..to_ms, page, |ride| ride).await?, self.late_entries().await?);
+        rides.iter_mut().for_each(|view| late.add_to(view.ride, &mut view.account));
+        Ok(rides)
     }
 
     /// What proves the rows of a statement for a period, and the account of each, newest first.
@@ -144,10 +147,13 @@ impl Account {
         self.require_earnings()?;
         let page = |before, limit| async move { Ok(self.node().proven_rides_page(before, limit).await?) };
         let rides = self.read_period(from_ms..to_ms, page, |(ride, _)| ride).await?;
-        let row = |(ride, proof): (RideView, Option<_>)| {
+        let late = self.late_entries().await?;
+        let row = |(ride, proof): (RideView, Option<(_, RideNotes)>)| {
             let (receipt, notes) = proof?;
+            let mut account = notes.account.clone();
+            late.add_to(ride.ride, &mut account);
             let has_row = ride.state == RideState::Unknown || RideEarnings::of(ride).is_some();
-            has_row.then(|| (RideProof::of_income(receipt, &notes), notes.account))
+            has_row.then(|| (RideProof::of_income(receipt, &notes), account))
         };
         Ok(rides.into_iter().filter_map(row).collect())
     }

@@ -8,6 +8,7 @@
 //! of its documents do not.
 #![forbid(unsafe_code)]
 
+#[cfg_attr(target_family = "wasm", expect(dead_code, reason = "a browser runs no fleet"))]
 mod account;
 mod clock;
 mod coop;
@@ -15,7 +16,9 @@ mod desk;
 mod documents;
 pub mod earnings;
 mod error;
+mod late_entries;
 mod map;
+#[cfg_attr(target_family = "wasm", expect(dead_code, reason = "a browser runs no fleet"))]
 pub mod orders;
 mod period_zone;
 mod random;
@@ -31,7 +34,7 @@ mod native;
 #[cfg(not(target_family = "wasm"))]
 pub use native::*;
 
-pub use account::{Account, LastFix};
+pub use account::{Account, FleetRules, LastFix, plate_key};
 pub use clock::now;
 pub use coop::Coop;
 pub use coop::complaints::ComplaintStatus;
@@ -44,6 +47,7 @@ pub use desk::own_booking::{LiveState, OwnBooking};
 pub use desk::rides::RideCopy;
 pub use documents::check_documents;
 pub use error::{AccountRefusal, Error};
+pub use late_entries::LateEntries;
 pub use map::{Map, MapSource, OpenMap};
 pub use period_zone::{PeriodZone, ZoneSource};
 pub use remote_travel::{RemoteTravel, TripAnswer};
@@ -54,6 +58,7 @@ pub use storage::{Document, MemoryStorage, Storage};
 pub use user::choices::{Choice, ChosenDriver};
 pub use user::details::{SavedPlace, UserDetails};
 pub use user::driver_card::{PayeeCard, phone_number};
+pub use user::driver_shifts::{DriverShift, DriverShifts};
 pub use user::online_time::OnlinePeriod;
 pub use user::saved_offer::{FEATURE_NAMES, SavedOffer, feature_names};
 pub use user::shift::Shift;

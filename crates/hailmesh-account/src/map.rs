@@ -1,5 +1,6 @@
 //! The map that a node uses. A new one is used as soon as it is there.
 
+use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
 use futures::future::BoxFuture;
@@ -7,6 +8,7 @@ use hailmesh_node::NodeHandle;
 use hailmesh_node::market::matching::StraightLine;
 use hailmesh_node::roads::Trip;
 use hailmesh_region::{IndexedMap, MissingRoads, Region, TownRoads};
+use hailmesh_rt::FileWatch;
 use tokio::sync::Mutex;
 
 use crate::{RemoteTravel, TripAnswer};
@@ -15,6 +17,11 @@ use crate::{RemoteTravel, TripAnswer};
 pub trait MapSource: Send + Sync {
     /// A text that changes whenever the map does; none while there is no map.
     fn version(&self) -> Option<String>;
+    /// The files in which a new map may appear.
+    fn files(&self) -> &[PathBuf] {
+        &[]
+    }
+
     /// The map; none if there is none that can be used.
     fn open(&self) -> BoxFuture<'_, Option<Region>>;
     /// The map with its roads, at the mean speed of `line`.
@@ -81,6 +88,18 @@ impl Map {
     pub(crate) fn new(source: Arc<dyn MapSource>, node: NodeHandle) -> Self {
         let open = Arc::new(Mutex::new((None, OpenMap::none(node.straight_line()))));
         Self { source, node, open, remote: OnceLock::new() }
+    }
+
+    /// The version that [`Map::open`] would give now.
+    #[must_use]
+    pub fn version(&self) -> Option<String> {
+        self.source.version()
+    }
+
+    /// Tells when there may be a new map.
+    pub(crate) fn watch(&self) -> FileWatch {
+        let watch = FileWatch::new(self.source.files());
+        watch.inspect_err(|error| tracing::warn!(%error, "the map is not watched")).unwrap_or_default()
     }
 
     /// Has a node without a map of its own ask another thread for its driving times. The first call counts.

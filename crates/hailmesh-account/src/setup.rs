@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::{Arc, OnceLock};
 
-use hailmesh_node::config::{REQUIRED_PRICES, SettingSource, Settings, TariffSettings};
+use hailmesh_node::config::{DriverSettings, REQUIRED_PRICES, SettingSource, Settings, TariffSettings};
 use hailmesh_node::market::coop::OwnPeriods;
 use hailmesh_node::market::{DriverProfile, Role};
 
@@ -24,6 +24,8 @@ pub struct AccountSetup {
     pub offer: Option<DriverProfile>,
     /// Whether that offer has only example prices, which the driver has not chosen. Its node must then start offline.
     pub lacks_prices: bool,
+    /// The offer of the settings alone, and whether it has only example prices.
+    pub(crate) usual_offer: Option<(DriverProfile, bool)>,
     /// The IANA name of the zone of the driver's days, if its settings have one.
     pub(crate) time_zone: Option<String>,
     /// Where changes of the offer are saved.
@@ -61,9 +63,11 @@ impl AccountSetup {
             coop.configure(settings, is_set);
         }
         let (mut offer, mut saved_offer, mut lacks_prices) = (None, None, false);
-        let mut shift = Shift::default();
+        let (mut shift, mut usual_offer) = (Shift::default(), None);
         if role == Some(Role::Driver) {
             let missing = missing_prices(&settings.driver.tariff, is_set);
+            usual_offer =
+                offer_of(&settings.driver).map(|offer| (offer, !missing.is_empty() && coop.is_none()));
             let saved = SavedOffer::read(Arc::clone(&storage), &mut settings.driver, &source)?;
             lacks_prices = !missing.is_empty() && coop.is_none() && !saved.has_prices();
             let is_typed = |name: &&str| source(&format!("driver.tariff.{name}")) == SettingSource::Flag;
@@ -76,13 +80,12 @@ impl AccountSetup {
             saved.check_prices(&settings.driver)?;
             saved_offer = Some(saved);
             shift = Shift::read(Arc::clone(&storage), &mut settings.driver)?;
-            // With a wrong value the node does not start, and names it.
-            let chosen = settings.driver.profile().ok().zip(settings.driver.tariff.as_written().ok());
-            offer = chosen.map(|(offer, tariff)| DriverProfile { tariff, ..offer });
+            offer = offer_of(&settings.driver);
         }
         Ok(Self {
             storage: Some(storage),
             offer,
+            usual_offer,
             lacks_prices,
             time_zone: None,
             saved_offer,
@@ -96,6 +99,11 @@ impl AccountSetup {
     }
 }
 
+/// None with a wrong value. The node then does not start, and names it.
+fn offer_of(driver: &DriverSettings) -> Option<DriverProfile> {
+    Some(DriverProfile { tariff: driver.tariff.as_written().ok()?, ..driver.profile().ok()? })
+}
+
 /// The keys of a tariff that its driver has yet to choose.
 pub fn missing_prices(tariff: &TariffSettings, is_set: impl Fn(&str) -> bool) -> Vec<&'static str> {
     let is_missing = |name: &&str| !tariff.example && !is_set(&format!("driver.tariff.{name}"));
@@ -107,6 +115,7 @@ impl Default for AccountSetup {
         Self {
             storage: None,
             offer: None,
+            usual_offer: None,
             lacks_prices: false,
             time_zone: None,
             saved_offer: None,

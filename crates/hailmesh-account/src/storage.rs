@@ -21,6 +21,11 @@ pub trait Storage: Debug + Send + Sync {
     /// When they cannot be read.
     fn read(&self, name: &str) -> io::Result<Option<Vec<u8>>>;
 
+    /// As [`Self::read`], for a document that grows with the history, and may not be in memory.
+    fn load<'a>(&'a self, name: &'a str) -> BoxFuture<'a, io::Result<Option<Vec<u8>>>> {
+        Box::pin(async { self.read(name) })
+    }
+
     /// Replaces the bytes under a name, wholly or not at all. Only the user may read them.
     ///
     /// # Errors
@@ -34,6 +39,11 @@ pub trait Storage: Debug + Send + Sync {
 
     /// Where a name is, for messages.
     fn describe(&self, name: &str) -> String;
+
+    /// Whether these are the documents of a fleet's car, which follows the fleet's settings.
+    fn is_of_fleet(&self) -> bool {
+        false
+    }
 
     /// The names in a folder, each with that folder in front.
     fn list(&self, _folder: &str) -> io::Result<Vec<String>> {
@@ -85,6 +95,10 @@ impl Document {
         format!("{place}: {error}")
     }
 
+    pub(crate) fn is_of_fleet(&self) -> bool {
+        self.storage.as_ref().is_some_and(|it| it.is_of_fleet())
+    }
+
     pub(crate) fn bytes(&self) -> Result<Option<Vec<u8>>, String> {
         self.storage.as_ref().map_or(Ok(None), |it| it.read(&self.name)).map_err(|error| self.explain(error))
     }
@@ -97,7 +111,17 @@ impl Document {
 
     /// The content; none if it is missing.
     pub(crate) fn read_whole<T: DeserializeOwned>(&self) -> Result<Option<T>, String> {
-        let Some(bytes) = self.bytes()? else { return Ok(None) };
+        self.parse(self.bytes()?)
+    }
+
+    /// The content of a document that grows with the history; none if it is missing.
+    pub(crate) async fn load<T: DeserializeOwned>(&self) -> Result<Option<T>, String> {
+        let Some(storage) = &self.storage else { return Ok(None) };
+        self.parse(storage.load(&self.name).await.map_err(|error| self.explain(error))?)
+    }
+
+    fn parse<T: DeserializeOwned>(&self, bytes: Option<Vec<u8>>) -> Result<Option<T>, String> {
+        let Some(bytes) = bytes else { return Ok(None) };
         let text = plain_text(&bytes).map_err(|error| self.explain(error.to_string()))?;
         serde_json::from_str(&text)
             .map(Some)

@@ -1,12 +1,12 @@
 //! Converts between the types of the account and the JSON of the API.
 
 use hailmesh_account::earnings::{RideEarnings, Totals};
-use hailmesh_account::{self as account, ChosenDriver, OnlinePeriod, PayeeCard, SavedPlace, UserDetails};
+use hailmesh_account::{self as account, ChosenDriver, PayeeCard, SavedPlace, UserDetails};
 use hailmesh_types::Currency;
 
 use crate::json::account::known_balance_json;
 use crate::schemas::{
-    Choice, ChosenJson, Code, DriverCardJson, EarnedJson, EarnedRideJson, MeJson, Money, OnlineJson, Problem,
+    Choice, ChosenJson, Code, DriverCardJson, EarnedJson, EarnedRideJson, MeJson, Money, Problem,
     SavedPlaceJson,
 };
 
@@ -61,10 +61,6 @@ pub(crate) const fn choice_from_json(choice: Choice) -> account::Choice {
         Choice::Favourite => account::Choice::Favourite,
         Choice::Blocked => account::Choice::Blocked,
     }
-}
-
-pub(crate) const fn online_json(period: OnlinePeriod) -> OnlineJson {
-    OnlineJson { from_ms: period.from_ms, to_ms: period.to_ms }
 }
 
 pub(crate) fn earned_ride_json(earned: &RideEarnings) -> EarnedRideJson {

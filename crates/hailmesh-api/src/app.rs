@@ -6,7 +6,7 @@ use std::sync::Arc;
 use hailmesh_account::Account;
 use hailmesh_node::config::RiderSettings;
 use hailmesh_node::{NodeError, NodeHandle, SearchRequest};
-use hailmesh_types::GeoPoint;
+use hailmesh_types::{GeoPoint, Timestamp};
 use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tokio_util::sync::CancellationToken;
@@ -71,6 +71,8 @@ pub(crate) struct Shared {
     pub(crate) checks: watch::Sender<Vec<CheckJson>>,
     /// Ends the streams when the server stops.
     pub(crate) closing: CancellationToken,
+    /// For the token of a shift in a fleet: when that began. It sees nothing earlier.
+    pub(crate) shift_from_ms: Option<u64>,
 }
 
 impl App {
@@ -83,6 +85,7 @@ impl App {
             granted: Arc::new(Mutex::new(GrantedTokens::of(token))),
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),
             checks: watch::Sender::default(),
+            shift_from_ms: None,
             account,
             hosts,
             origins,
@@ -126,6 +129,16 @@ impl Shared {
             }
         }
         Ok(None)
+    }
+
+    /// Whether the caller may see what began at this time.
+    pub(crate) fn shows(&self, began: Timestamp) -> bool {
+        self.shift_from_ms.is_none_or(|from_ms| began.as_millis() >= from_ms)
+    }
+
+    /// The part of a period that the caller may see.
+    pub(crate) fn shown_part(&self, (from_ms, to_ms): (u64, u64)) -> (u64, u64) {
+        (from_ms.max(self.shift_from_ms.unwrap_or(0)).min(to_ms), to_ms)
     }
 
     /// Room for a stream, or for a call that waits for news.

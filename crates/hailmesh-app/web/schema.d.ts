@@ -121,6 +121,9 @@ export type PromiseState =
   | "unknown";
 export type Fallback = "no_map" | "old_map" | "no_roads" | "off_road" | "no_connection";
 export type ListedRideJson = RideSummary & {
+  car?: string | null;
+  driver?: string | null;
+  pickup?: Point | null;
   price?: PriceJson | null;
 };
 export type ChangeState = "pending" | "accepted" | "declined" | "lapsed";
@@ -250,6 +253,7 @@ export interface Answers {
   "POST /v1/rides/{id}/end": RideJson;
   "POST /v1/rides/{id}/end-as-agreed": RideJson;
   "GET /v1/rides/{id}/itinerary": ItineraryJson;
+  "POST /v1/rides/{id}/late-entries": PaymentJson;
   "POST /v1/rides/{id}/leave": RideJson;
   "GET /v1/rides/{id}/live-link": LiveLinkJson;
   "PUT /v1/rides/{id}/live-link": LiveLinkJson;
@@ -760,7 +764,10 @@ export interface FeedEntryJson {
   boarding_secret?: string | null;
   claimed?: Money | null;
   corrected?: boolean;
+  disputed?: boolean;
   fare?: Money | null;
+  handover?: string | null;
+  messages?: number | null;
   number: number;
   objections?: Message[];
   order_key?: string | null;
@@ -770,6 +777,7 @@ export interface FeedEntryJson {
   proposed?: Money | null;
   refund_confirmed?: boolean;
   refunded?: Money | null;
+  replaces?: string | null;
   ride_id: string;
   signed?: Money | null;
   state: RideState;
@@ -782,6 +790,7 @@ export interface HoursJson {
   time_zone?: string | null;
 }
 export interface OnlineJson {
+  driver?: string | null;
   from_ms: number;
   to_ms: number;
 }
@@ -1145,6 +1154,7 @@ export interface RideDetailsJson {
   duration_ms?: number | null;
   earlier_car?: EarlierCarJson | null;
   finishing_another_ride?: boolean;
+  handover?: HandoverJson | null;
   lacks_sum?: boolean;
   metered?: boolean;
   metered_fare?: Money | null;
@@ -1192,6 +1202,10 @@ export interface EarlierCarJson {
   may_have_passenger: boolean;
   ride_id?: string | null;
   vehicle?: VehicleJson | null;
+}
+export interface HandoverJson {
+  cause: string;
+  replaces: string;
 }
 export interface OtherCarJson {
   account?: AccountJson | null;
@@ -1402,6 +1416,12 @@ export interface JoinJson {
   code: string;
   device?: string;
 }
+export interface LateEntryJson {
+  amount: number;
+  kind: "payment" | "refund";
+  method: "cash" | "transfer" | "card" | "account";
+  reference: string;
+}
 export interface LinkRequestJson {
   phone?: boolean;
   scope?: string | null;
@@ -1436,6 +1456,7 @@ export interface RideRequestJson {
   max_fare?: number | null;
   name?: string;
   note?: string;
+  only_drivers?: string[];
   open?: boolean | null;
   patience_ms?: number | null;
   phone?: string;

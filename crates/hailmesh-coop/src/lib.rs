@@ -5,7 +5,7 @@
 //! * A driver sends a [`Question`] with its [`Application`], and gets its [`MemberStatus`].
 //! * The [`Issuer`] signs the [`Pass`] of a member, and revocations.
 //! * A rider sends a [`Complaint`].
-//! * The desk keeps bookings, and members promise them: `booking`. The `watcher` reports their rides.
+//! * The desk keeps bookings, and members promise them: `booking`.
 //! * A driver writes its statement with [`write_statement`], and the co-op checks it as a [`StatementReading`].
 #![forbid(unsafe_code)]
 
@@ -26,7 +26,6 @@ mod statement;
 mod statement_reader;
 mod text;
 mod waiting;
-pub mod watcher;
 
 pub use contact::OfficeContact;
 pub use issuer::{

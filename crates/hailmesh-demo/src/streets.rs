@@ -84,7 +84,7 @@ impl Streets {
         let (region, network) = crate::map::with_roads(pack.into(), &"the built-in town").await?;
         let entrance = station.ok_or("the built-in town has no station")?.at;
         let roads = Roads::new(network, SPEED_KMH);
-        let corners = roads.downtown(f64::INFINITY);
+        let corners = roads.network().downtown(f64::INFINITY);
         let suggestion = Some(hailmesh_town::AIRPORT_NAME);
         let town = Town { region, travel: travel_on(roads), corners, entrance, suggestion };
         Ok(Self(Some(Arc::new(town))))
@@ -164,7 +164,7 @@ impl Streets {
 
 /// Corners that are spread over the middle of a town, the most central first.
 fn downtown(roads: &Roads) -> Vec<GeoPoint> {
-    let all = roads.downtown(TOWN_RADIUS_M);
+    let all = roads.network().downtown(TOWN_RADIUS_M);
     let length = |from, to| roads.ride(from, to, Vehicle::Car).ok().map(|route| route.dist_m);
     let is_near = |corner: &GeoPoint| {
         let both_ways = length(*corner, all[0]).zip(length(all[0], *corner));

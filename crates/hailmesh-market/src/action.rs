@@ -115,6 +115,12 @@ pub enum Action {
     AllowFare(RideId, hailmesh_types::Money),
     /// Take an action whose sum the user has checked again.
     Confirmed(Box<Action>),
+    /// A step by which a fleet hands a ride to another of its cars (drivers; P37).
+    #[doc(hidden)]
+    Handover(crate::handover::HandoverCommand),
+    /// Whether the car's next positions are no secret, as at a depot, so that no shift begins there (drivers; P14.9).
+    #[doc(hidden)]
+    AtKnownPlace(bool),
 }
 
 impl Action {

@@ -43,12 +43,14 @@ pub struct Config {
     /// Whether this driver shows the place where its shift begins only coarsely (P14.9). Off for cars that
     /// have been on the road for long.
     pub hide_start: bool,
+    /// Whether the host evicts this driver's ended rides from memory, and reloads them when they are named (P11.10).
+    pub evicts_rides: bool,
     /// The value of an hour to this rider, if it is not that of the table
     /// ([`hour_value`](crate::matching::hour_value)).
     pub hour_value: Option<Money>,
     /// How finely a waiting rider's offer shows its place, resolution 7 to 10 (P14.1).
     pub rider_precision: Resolution,
-    /// A busy driver stops listening when it knows this many live offers. Where fewer are known,
+    /// Without a relay, a busy node stops listening only when it knows this many live offers. Where fewer are known,
     /// the network needs every node that passes gossip on.
     pub listen_crowd: usize,
     /// A free driver with this many free cars within 1.5 km listens to riders only, and to the
@@ -159,10 +161,11 @@ impl Default for Config {
             pickup_max: DEFAULT_PICKUP_MAX,
             home: None,
             hide_start: false,
+            evicts_rides: false,
             hour_value: None,
             rider_precision: Resolution::RIDER,
             listen_crowd: 24,
-            idle_crowd: 32,
+            idle_crowd: 12,
         }
     }
 }

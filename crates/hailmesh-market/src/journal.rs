@@ -338,6 +338,17 @@ pub enum Record {
 /// and can be listed from there.
 pub const ENDED_SLOTS_KEPT: usize = 256;
 
+/// How a caller or a statement names a ride that may be evicted.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum RideName {
+    /// This node's id of the ride.
+    Id(RideId),
+    /// The id of the driver's ACCEPT.
+    Accept(StatementId),
+    /// The id that both sides share.
+    Agreement(AgreementId),
+}
+
 /// Why a journal cannot be used.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum RecoverError {

@@ -82,6 +82,8 @@ mod context;
 pub mod coop;
 mod driver;
 mod estimator;
+#[doc(hidden)]
+pub mod handover;
 pub mod handshake;
 pub mod input;
 pub mod journal;
@@ -111,6 +113,8 @@ mod whereabouts;
 pub use action::{Action, Response};
 pub use command::{Completion, DriverProfile, TaximeterReading};
 pub use config::{Config, ConfigError, Timers};
+#[doc(hidden)]
+pub use driver::BREAK_MAX;
 pub use driver::plan::{DriverStep, PlannedRide};
 pub use hailmesh_types::Role;
 pub use hailmesh_wire::{BillParts, FareBasis};

@@ -35,6 +35,8 @@ pub struct RideOrder {
     pub features: Features,
     /// The driver to ask first, if it can be asked at all.
     pub first: Option<PublicKey>,
+    /// The only drivers that may take the ride, by their present keys. Without any, all may.
+    pub only_drivers: Vec<PublicKey>,
     /// How long to search at most.
     pub patience: Duration,
     /// The latest useful pickup, counted from the request. The node does not ask or choose drivers
@@ -83,6 +85,9 @@ pub struct RideOrder {
     /// Whether a dearer car may replace one that has cancelled or is lost, although the user has set no limit (P14.7).
     #[doc(hidden)]
     pub takes_dearer_replacement: bool,
+    /// The car to which a fleet has handed the ride (P37).
+    #[doc(hidden)]
+    pub handed_to: Option<Box<crate::handover::HandedTo>>,
 }
 
 impl RideOrder {
@@ -97,6 +102,7 @@ impl RideOrder {
             party: Seats::ONE,
             features: Features::NONE,
             first: None,
+            only_drivers: Vec::new(),
             patience: Duration::from_mins(1),
             pickup_within: None,
             open: true,
@@ -116,7 +122,13 @@ impl RideOrder {
             excluded_drivers: Vec::new(),
             asks_about_silent_car: false,
             takes_dearer_replacement: false,
+            handed_to: None,
         }
+    }
+
+    /// Whether the user allows this driver.
+    pub(crate) fn allows(&self, driver: &PublicKey) -> bool {
+        self.only_drivers.is_empty() || self.only_drivers.contains(driver)
     }
 
     /// Whether a desk calls on a promise. Its fare holds whatever tariff and band have become (P31.8).

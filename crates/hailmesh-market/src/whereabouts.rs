@@ -49,6 +49,8 @@ pub(crate) struct Whereabouts {
     start_corrections_left: u8,
     /// Whether the driver shows those cells only coarsely.
     hides_start: bool,
+    /// Whether the car is at a place that needs no hiding, so that no shift begins there.
+    is_at_known_place: bool,
     /// Whether the driver of a firm ride may see where this rider is.
     shares_position: bool,
 }
@@ -62,6 +64,7 @@ impl Whereabouts {
             restored_starts: 0,
             start_corrections_left: 0,
             hides_start: config.hide_start,
+            is_at_known_place: false,
             shares_position: config.share_position,
         }
     }
@@ -79,7 +82,7 @@ impl Whereabouts {
 
     /// The driver may live where the car is now (P14.9).
     pub(crate) fn begin_shift(&mut self) {
-        if let Some(here) = self.here {
+        if let Some(here) = self.here.filter(|_| !self.is_at_known_place) {
             self.start_corrections_left = START_CORRECTIONS_MAX;
             self.hide_start_at(here.point.0);
         }
@@ -131,6 +134,10 @@ impl Whereabouts {
 
     pub(crate) const fn set_hides_start(&mut self, hides: bool) {
         self.hides_start = hides;
+    }
+
+    pub(crate) const fn set_at_known_place(&mut self, is_known: bool) {
+        self.is_at_known_place = is_known;
     }
 
     pub(crate) const fn shares_position(&self) -> bool {

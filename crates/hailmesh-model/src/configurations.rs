@@ -114,6 +114,16 @@ fn capped(cap: Option<usize>) -> Vec<Configuration> {
             ..one_two
         },
         Configuration {
+            name: "1x2, a handover for a nearer car or a breakdown, one crash",
+            crashes: 1,
+            cancel: true,
+            change: true,
+            handover: true,
+            driver_slots: 1,
+            cap,
+            ..one_two
+        },
+        Configuration {
             name: "2x1, one rider slot, key replacement, one crash",
             rider_slots: 1,
             attempts: 1,
@@ -198,6 +208,9 @@ fn smallest_for(mutant: Mutant) -> Configuration {
         Mutant::OldStore => Configuration { keys: true, crashes: 1, ..two_one },
         Mutant::RotateWhileBound => Configuration { keys: true, ..two_one },
         Mutant::SilentChange => Configuration { change: true, ..Configuration::new("1x2", 1, 2) },
+        Mutant::EarlyTakeover => {
+            Configuration { change: true, handover: true, ..Configuration::new("1x2", 1, 2) }
+        }
         Mutant::AnyAck => Configuration {
             byzantine_drivers: 1,
             foreign: true,

@@ -22,6 +22,11 @@ impl Step<'_> {
         let to = statement.to();
         match statement {
             Statement::Request { rider, via, .. } => self.on_request(to, id, rider, via, choice),
+            // P37.4: the CONFIRM stays in the network, and so comes again.
+            Statement::Confirm { rider, .. }
+                if self.world.config.handover
+                    && !self.world.is(Mutant::EarlyTakeover)
+                    && self.world.firm_cars(&self.city, rider).any(|car| car != to) => {}
             Statement::Confirm { rider, slot, accept, prev, .. } => {
                 let sound =
                     self.asked_slot(accept) == Some(slot) && crate::evidence::is_valid_for_rider(slot, &prev);

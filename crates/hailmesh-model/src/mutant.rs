@@ -49,11 +49,13 @@ pub enum Mutant {
     RiderSendsFirst,
     /// M21: a rider changes to another car without a RELEASE for the first one.
     SilentChange,
+    /// M30: the new car of a handover becomes firm before the old one has ended.
+    EarlyTakeover,
 }
 
 impl Mutant {
     /// All of them.
-    pub const ALL: [Self; 21] = [
+    pub const ALL: [Self; 22] = [
         Self::SendBeforePersist,
         Self::NoResend,
         Self::SilentLapse,
@@ -75,6 +77,7 @@ impl Mutant {
         Self::AnyCosign,
         Self::RiderSendsFirst,
         Self::SilentChange,
+        Self::EarlyTakeover,
     ];
 
     /// Its name in reports.
@@ -102,6 +105,7 @@ impl Mutant {
             Self::AnyCosign => "M19 COSIGN of another ride counts",
             Self::RiderSendsFirst => "M20 rider sends before it persists",
             Self::SilentChange => "M21 rider changes cars without a RELEASE",
+            Self::EarlyTakeover => "M30 new car of a handover is firm beside the old one",
         }
     }
 }

@@ -47,7 +47,11 @@ impl World {
         must(self.no_slot_twice(&honest, true) && self.one_waits_and_one_rides(city), S1);
         must(self.no_slot_twice(&honest, false), S2);
         must(self.all_but_one_ended(&honest), S3);
-        must(self.one_firm_driver(city), S4);
+        let has_one_car = |rider| self.firm_cars(city, rider).count() <= 1;
+        must(
+            self.one_firm_driver(city) && (!self.config.handover || (0..self.config.riders).all(has_one_car)),
+            S4,
+        );
         must(self.firm_means_firm(city), S5);
         must(self.no_honest_key_is_framed(&honest), S6);
         must(self.receipts_are_held(city), S7);
@@ -114,6 +118,13 @@ impl World {
             });
             open.count() <= 1
         })
+    }
+
+    /// The keys of the drivers that are firm with a rider, in any of its slots.
+    pub(crate) fn firm_cars(&self, city: &City, rider: Key) -> impl Iterator<Item = Key> {
+        let rows = city.drivers.iter().flat_map(|driver| &driver.rows);
+        let firm = rows.filter(|row| row.ended.is_none() && row.confirm != 0);
+        firm.filter(move |row| self.book.get(row.confirm).signer() == rider).map(|row| row.key)
     }
 
     /// S4.

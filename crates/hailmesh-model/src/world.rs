@@ -37,6 +37,8 @@ pub struct Configuration {
     pub no_show: bool,
     /// Riders may change to another car before boarding (P7.24).
     pub change: bool,
+    /// All drivers are cars of one fleet, and each change of car is a handover (P37).
+    pub handover: bool,
     /// Drivers may INVITE.
     pub invite: bool,
     /// Drivers may answer with a COUNTER.
@@ -76,6 +78,7 @@ impl Configuration {
             completes: 1,
             no_show: false,
             change: false,
+            handover: false,
             invite: false,
             counter: false,
             status: false,

@@ -30,6 +30,16 @@ const CLOSE_POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// No browser connects to a browser.
 pub(crate) type Browsers = ();
 
+impl crate::Handle {
+    /// A browser is no car of a fleet.
+    ///
+    /// # Errors
+    /// Always.
+    pub async fn accept_circuit(&self, _: crate::Circuit) -> std::io::Result<()> {
+        Err(std::io::ErrorKind::Unsupported.into())
+    }
+}
+
 /// A page cannot look a name up, so it need not know whose it is.
 #[derive(Clone)]
 pub(crate) struct UserNames;

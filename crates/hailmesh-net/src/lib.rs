@@ -44,6 +44,8 @@ mod discovery;
 mod error;
 mod event;
 mod exchange;
+#[cfg_attr(target_family = "wasm", expect(dead_code, reason = "a browser has no port"))]
+mod fleet;
 mod gossip;
 mod metrics;
 mod nat;
@@ -71,6 +73,7 @@ pub use config::{Config, ConfigError, DiscoveryConfig, GossipConfig, LISTEN, Sco
 pub use error::{Error, ListenReason};
 pub use event::{Command, Event, MessageToken, PeerInfo, PublishOutcome, SendFailure, Verdict};
 pub use exchange::{FRAME_CONTENT_BYTES_MAX, MATCH_PROTOCOL};
+pub use fleet::{Cars, Circuit, FleetRole};
 pub use libp2p::{Multiaddr, PeerId};
 pub use service::detached;
 pub use service::{Closed, Events, Handle, NotTaken, Service, Started};

@@ -8,7 +8,7 @@ use std::task::{Context, Poll};
 
 use futures::{FutureExt, Stream, StreamExt};
 use hailmesh_market::{RideId, RideView, Role, Update};
-use hailmesh_types::Timestamp;
+use hailmesh_types::{Cell, Private, Timestamp};
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 
@@ -17,6 +17,8 @@ use crate::status::Problem;
 
 /// Events kept for readers that fall behind or come back.
 pub const EVENTS_KEPT: usize = 1_024;
+/// The same for a fleet's car. The fleet keeps the events of all.
+pub(crate) const CAR_EVENTS_KEPT: usize = 32;
 /// Offsets lie above the small numbers that a reader may send in place of an id.
 const OFFSET_MIN: u64 = 1 << 32;
 
@@ -77,24 +79,40 @@ pub struct NodeUpdate {
     pub cancelled_by: Option<Role>,
 }
 
+/// Hears of all that happens on a node, in the node's own task. A fleet needs no task for each car that way.
+pub trait Watcher: Send + Sync {
+    /// An event, with the cell of the pickup if its ride is a request that waits.
+    fn on_event(&self, update: NodeUpdate, pickup: Option<Private<Cell>>);
+    /// A ride may have changed. The change is durable once [`NodeHandle::ride`](crate::NodeHandle::ride) shows it.
+    fn on_change(&self, ride: RideId);
+    /// A ride is in memory when the watcher begins. It may have changed just before a crash.
+    fn on_loaded(&self, ride: RideId);
+    /// Whether the watcher has yet to store a change of this ride.
+    fn lacks(&self, ride: RideId) -> bool;
+}
+
 /// The sequence of events of one process.
 #[derive(Debug)]
 pub(crate) struct EventLog {
     kept: Mutex<VecDeque<NodeUpdate>>,
+    kept_max: usize,
     is_closed: AtomicBool,
     /// Wakes readers in the order in which they began to wait, so that a simulation repeats. A `watch` does not.
     changed: Notify,
     pub(crate) offset: u64,
     pub(crate) changed_rides: ChangedRides,
+    pub(crate) coop_changed: Notify,
 }
 
 impl EventLog {
-    pub(crate) fn new(random: &[u8; 32]) -> Arc<Self> {
+    pub(crate) fn new(random: &[u8; 32], kept_max: usize) -> Arc<Self> {
         // With 52 bits, ids stay below 2^53 and so exact in JavaScript.
         let offset =
             OFFSET_MIN + (random.iter().fold(0_u64, |bits, byte| (bits << 8) | u64::from(*byte)) >> 12);
         Arc::new(Self {
-            kept: Mutex::new(VecDeque::with_capacity(EVENTS_KEPT)),
+            kept: Mutex::default(),
+            kept_max,
+            coop_changed: Notify::new(),
             is_closed: AtomicBool::new(false),
             changed: Notify::new(),
             changed_rides: ChangedRides::default(),
@@ -112,18 +130,23 @@ impl EventLog {
 
     /// Adds an event, with the ride that it is about.
     pub(crate) fn push_of(&self, at: Timestamp, event: NodeEvent, ride: Option<RideView>) {
-        if let NodeEvent::Market(Update::Ride { ride, .. }) = event {
-            self.changed_rides.add(ride);
-        }
         let mut kept = self.kept();
         let id = kept.back().map_or(0, |last| last.id) + 1;
-        if kept.len() == EVENTS_KEPT {
+        if kept.len() == self.kept_max {
             kept.pop_front();
         }
         let (ride_name, cancelled_by) = ride.map_or_default(|view| (view.name, view.cancelled_by));
         kept.push_back(NodeUpdate { id, at, event, ride_name, cancelled_by });
         drop(kept);
         self.changed.notify_waiters();
+    }
+
+    pub(crate) fn all(&self) -> Vec<NodeUpdate> {
+        self.kept().iter().cloned().collect()
+    }
+
+    pub(crate) fn last(&self) -> Option<NodeUpdate> {
+        self.kept().back().cloned()
     }
 
     pub(crate) fn last_id(&self) -> u64 {
@@ -231,7 +254,7 @@ mod tests {
     use super::*;
 
     fn log_of(events: u64) -> Arc<EventLog> {
-        let log = EventLog::new(&[0; 32]);
+        let log = EventLog::new(&[0; 32], EVENTS_KEPT);
         for peers in 0..events {
             log.push(Timestamp::MIN, NodeEvent::PeerUp { peers: peers as usize });
         }

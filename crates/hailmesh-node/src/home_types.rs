@@ -65,6 +65,26 @@ pub(crate) fn agree(journal: Option<Mark>, file: &[Mark]) -> bool {
     file.contains(&journal.unwrap_or(ABSENT_MARK))
 }
 
+/// A mark begins with a count of the starts, which tells an older home from an older journal.
+fn count_of(mark: &Mark) -> u64 {
+    mark.first_chunk().copied().map_or(0, u64::from_be_bytes)
+}
+
+/// The mark of the next start.
+pub(crate) fn mark_after(last: Option<Mark>, mut random: Mark) -> Mark {
+    if let Some((last, count)) = last.zip(random.first_chunk_mut()) {
+        *count = count_of(&last).wrapping_add(1).to_be_bytes();
+    }
+    random
+}
+
+/// Whether a journal has had further starts since the last one that a home knows.
+pub(crate) fn is_later(journal: Option<Mark>, file: &[Mark]) -> bool {
+    let starts =
+        journal.zip(file.last()).map(|(journal, home)| count_of(&journal).wrapping_sub(count_of(home)));
+    starts.is_some_and(|starts| (1..u64::from(u32::MAX)).contains(&starts))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

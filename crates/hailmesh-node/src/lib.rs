@@ -36,9 +36,12 @@ mod error;
 mod events;
 #[cfg(test)]
 mod faults;
+mod feed_id;
 mod handle;
+#[cfg_attr(target_family = "wasm", expect(dead_code, reason = "a browser has no home"))]
 mod home_types;
 pub mod invite;
+mod journal_watch;
 pub mod keys;
 mod search;
 mod settings;
@@ -55,25 +58,27 @@ use browser as platform;
 #[cfg(not(target_family = "wasm"))]
 use native as platform;
 
+pub use engine::CarStatus;
 pub use engine::fail_point::{FailPoint, FailPoints};
 pub use engine::proof_of_work::set_work_solver;
 pub use error::{NodeError, StartError};
-pub use events::{EVENTS_KEPT, NodeEvent, NodeUpdate, UpdateStream};
+pub use events::{EVENTS_KEPT, NodeEvent, NodeUpdate, UpdateStream, Watcher};
 pub use hailmesh_market as market;
 pub use hailmesh_net::{Multiaddr, PeerId, PeerInfo, peer_id};
 pub use hailmesh_roads as roads;
 #[cfg(not(target_family = "wasm"))]
-pub use hailmesh_store::FileId;
-pub use hailmesh_store::{Store, orders};
+pub use hailmesh_store::{Archive, FileId};
+pub use hailmesh_store::{Store, StoreUrl, fleet, orders};
 pub use hailmesh_wire as wire;
 pub use handle::NodeHandle;
 pub use handle::history::{RIDES_MAX, RidesPage};
 pub use home_types::Losses;
+pub use journal_watch::JournalWatch;
 #[cfg(not(target_family = "wasm"))]
 pub use native::stores::{ClearedStore, StoreReport};
 pub use platform::home;
 pub use search::{QuoteAnswer, SearchAnswer, SearchItem, SearchRequest};
 pub use start::StartOptions;
-pub use start::{Node, NodeConfig, Started};
+pub use start::{FleetJournal, FleetNode, Node, NodeConfig, Started};
 pub use status::diagnostics::Finding;
 pub use status::{NodeStatus, Problem};

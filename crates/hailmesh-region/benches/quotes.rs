@@ -25,7 +25,7 @@ async fn main() {
     assert!(fitted.times().is_some(), "the map is not fitted");
     let roads = [fitted.clone().with_times(None), fitted]
         .map(|network| Arc::new(Roads::new(network, MODEL_SPEED_KMH)));
-    let corners = roads[0].downtown(3_000.0);
+    let corners = roads[0].network().downtown(3_000.0);
     let corner = |number: usize| corners[number * 7_919 % corners.len()];
     let cars: Vec<Cell> = (0..CARS).map(|car| Cell::at(corner(car), Resolution::DRIVER)).collect();
     let maps = roads.map(|roads| ByRoad::new(roads, StraightLine { speed_kmh: MODEL_SPEED_KMH }));

@@ -126,11 +126,19 @@ impl Roads {
         self.network.junction_graph(vehicle, self.router.traffic)
     }
 
+    /// The roads.
+    #[must_use]
+    pub const fn network(&self) -> &Network {
+        &self.network
+    }
+}
+
+impl Network {
     /// The junctions within a radius of where the roads are densest, at which a car can stop and drive on.
     /// The nearest comes first.
     #[must_use]
     pub fn downtown(&self, radius_m: f64) -> Vec<GeoPoint> {
-        let (network, connected) = (&self.network, Turns::of(&self.network).connected(|turn| turn.vehicles));
+        let (network, connected) = (self, Turns::of(self).connected(|turn| turn.vehicles));
         let is_usable = |edge: &Edge| {
             let is_connected = connected[edge.link() as usize] & Vehicle::Car.bit() != 0;
             is_connected && network.link(edge.link()).profile.can_stop

@@ -47,16 +47,26 @@ impl Labels {
 
 /// Arms, the one with the least time first. Time and arm are one number, which is quicker to compare.
 #[derive(Debug, Default)]
-struct Queue(BinaryHeap<Reverse<u64>>);
+struct Queue {
+    plain: BinaryHeap<Reverse<u64>>,
+    /// Nearly every arm is also reached by a U-turn. Those with a penalty would make the other heap many times as large.
+    penalised: BinaryHeap<Reverse<u64>>,
+}
 
 impl Queue {
     fn push(&mut self, ms: u32, arm: u32) {
-        self.0.push(Reverse(u64::from(ms) << 32 | u64::from(arm)));
+        let heap = if ms < PENALTY { &mut self.plain } else { &mut self.penalised };
+        heap.push(Reverse(u64::from(ms) << 32 | u64::from(arm)));
     }
 
     #[expect(clippy::cast_possible_truncation, reason = "the two halves")]
     fn peek(&self) -> Option<(u32, u32)> {
-        self.0.peek().map(|Reverse(both)| ((both >> 32) as u32, *both as u32))
+        let Reverse(both) = self.plain.peek().or_else(|| self.penalised.peek())?;
+        Some(((both >> 32) as u32, *both as u32))
+    }
+
+    fn pop(&mut self) {
+        self.plain.pop().or_else(|| self.penalised.pop());
     }
 }
 
@@ -180,7 +190,7 @@ impl Router {
             (halves[side].queue.peek(), halves[1 - side].queue.peek())
             && key.saturating_add(other_key) < best_ms.saturating_add(span)
         {
-            halves[side].queue.0.pop();
+            halves[side].queue.pop();
             let ms = halves[side].ms.get(id);
             for (next, turn_ms) in self.arm(id)?.turns(vehicle, side == 1) {
                 let (arm, turned) = (next.arm(), ms.saturating_add(turn_ms));
@@ -236,6 +246,16 @@ impl Tree {
 
     /// After an error, the search can go on once the sector is there.
     pub(crate) fn ms_from(&mut self, router: &Router, from: &Endpoint) -> Result<Option<u32>, MissingSector> {
+        self.ms_within(router, from, NONE)
+    }
+
+    /// The same, but the search goes no farther than `limit_ms`. A longer time need not be the least.
+    pub(crate) fn ms_within(
+        &mut self,
+        router: &Router,
+        from: &Endpoint,
+        limit_ms: u32,
+    ) -> Result<Option<u32>, MissingSector> {
         let is_direct = direct(from, &self.to).is_some();
         // The tree would cover the whole map before it takes the penalty of a gate near the start.
         if is_direct || from.is_enclosed {
@@ -251,9 +271,11 @@ impl Tree {
         };
         let mut best_ms = best(&self.left_ms);
         // Each step gives a longer time than the one before.
-        while let Some((ms, id)) = self.queue.peek().filter(|(ms, _)| *ms < best_ms) {
+        while let Some((ms, id)) =
+            self.queue.peek().filter(|(ms, _)| *ms < best_ms && without_penalties(*ms) <= limit_ms)
+        {
             let turns = router.arm(id)?.turns(self.vehicle, true);
-            self.queue.0.pop();
+            self.queue.pop();
             for (entry, turn_ms) in turns {
                 let ms = ms.saturating_add(turn_ms);
                 if without_penalties(ms) <= self.most_ms && ms < self.left_ms.get(entry.id()) {

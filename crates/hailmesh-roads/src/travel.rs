@@ -9,6 +9,7 @@ use hailmesh_types::{Class, Duration, GeoPoint, Timestamp};
 use hashbrown::HashMap;
 use hashbrown::hash_map::Entry;
 
+use crate::casts::whole;
 use crate::router::{Directory, MissingSector, Router};
 use crate::search::Tree;
 use crate::snap::Endpoint;
@@ -70,9 +71,13 @@ pub struct ByRoad {
 /// A marketplace asks the same again at each decision. No answer depends on what is cached.
 struct Cache {
     estimates: GenerationCache<Trip, Estimate>,
+    searches: Searches,
+}
+
+struct Searches {
     /// By place, vehicle, and whether the vehicle stops there.
     kerbs: GenerationCache<(Spot, Vehicle, bool), Arc<[Endpoint]>>,
-    searches: GenerationCache<(u32, GeoPoint, Vehicle), Tree>,
+    trees: GenerationCache<(u32, GeoPoint, Vehicle), Tree>,
 }
 
 impl ByRoad {
@@ -102,8 +107,10 @@ impl ByRoad {
         let search_bytes = (router.arms() * size_of::<u32>()).min(SEARCH_BYTES_MAX);
         let cache = Cache {
             estimates: GenerationCache::new(2 * (bytes / BYTES_PER_ANSWER)),
-            kerbs: GenerationCache::new(bytes / BYTES_PER_ANSWER),
-            searches: GenerationCache::new(bytes / (search_bytes + BYTES_PER_ANSWER)),
+            searches: Searches {
+                kerbs: GenerationCache::new(bytes / BYTES_PER_ANSWER),
+                trees: GenerationCache::new(bytes / (search_bytes + BYTES_PER_ANSWER)),
+            },
         };
         Self { router, line, cache: Mutex::new(cache) }
     }
@@ -129,40 +136,54 @@ impl ByRoad {
     /// # Errors
     /// The sector that it needs.
     pub fn estimate(&self, trip: Trip) -> Result<Estimate, MissingSector> {
-        let (router, Trip { from, to, vehicle, is_ride }) = (self.router(), trip);
-        let Cache { estimates, kerbs, searches } = &mut *self.cache();
+        let router = self.router();
+        let Cache { estimates, searches } = &mut *self.cache();
         let find = || {
-            if let (Spot::Point(from), Spot::Point(to)) = (from, to) {
-                return Ok(router.route(from, to, vehicle, is_ride)?.map(|it| (it.dist_m, it.time)));
+            if let (Spot::Point(from), Spot::Point(to)) = (trip.from, trip.to) {
+                return Ok(router
+                    .route(from, to, trip.vehicle, trip.is_ride)?
+                    .map(|it| (it.dist_m, it.time)));
             }
-            let mut kerbs_of = |spot, stops| {
-                let find = || match spot {
-                    Spot::Cell(cell) => Ok(router.kerbs_in(cell, vehicle, JUNCTIONS_PER_CELL)?.into()),
-                    Spot::Point(point) => {
-                        Ok(router.nearest_road(point, vehicle, stops)?.into_iter().collect())
-                    }
-                };
-                kerbs.get((spot, vehicle, stops), find).cloned()
-            };
-            // As in a route, a vehicle that is under way may be on a motorway.
-            let stops_at_start = is_ride || matches!(from, Spot::Cell(_));
-            let (starts, ends) = (kerbs_of(from, stops_at_start)?, kerbs_of(to, true)?);
             let (mut sum, mut count) = (0_u32, 0);
-            for end in &*ends {
-                let key = (end.arm, end.point, vehicle);
-                let tree = searches.get(key, || Ok(Tree::new(router, end.clone(), vehicle, DRIVE_MAX)))?;
-                for start in &*starts {
-                    if let Some(ms) = tree.ms_from(router, start)? {
-                        (sum, count) = (sum.saturating_add(ms), count + 1);
-                    }
-                }
-                if tree.bytes() > SEARCH_BYTES_MAX {
-                    searches.young.remove(&key);
-                }
-            }
+            searches.time_pairs(router, trip, u32::MAX, |ms| {
+                (sum, count) = (sum.saturating_add(ms), count + 1)
+            })?;
             Ok(sum.checked_div(count).map(|ms| (0, router.time(ms))).ok_or(NoRoute::NoConnection))
         };
         estimates.get(trip, find).copied()
+    }
+}
+
+impl Searches {
+    /// Reports the time from each junction at a trip's start to each at its end. Times beyond `limit_ms` may be missing.
+    fn time_pairs(
+        &mut self,
+        router: &Router,
+        Trip { from, to, vehicle, is_ride }: Trip,
+        limit_ms: u32,
+        mut report: impl FnMut(u32),
+    ) -> Result<(), MissingSector> {
+        let mut kerbs_of = |spot, stops| {
+            let find = || match spot {
+                Spot::Cell(cell) => Ok(router.kerbs_in(cell, vehicle, JUNCTIONS_PER_CELL)?.into()),
+                Spot::Point(point) => Ok(router.nearest_road(point, vehicle, stops)?.into_iter().collect()),
+            };
+            self.kerbs.get((spot, vehicle, stops), find).cloned()
+        };
+        // As in a route, a vehicle that is under way may be on a motorway.
+        let stops_at_start = is_ride || matches!(from, Spot::Cell(_));
+        let (starts, ends) = (kerbs_of(from, stops_at_start)?, kerbs_of(to, true)?);
+        for end in &*ends {
+            let key = (end.arm, end.point, vehicle);
+            let tree = self.trees.get(key, || Ok(Tree::new(router, end.clone(), vehicle, DRIVE_MAX)))?;
+            for start in &*starts {
+                tree.ms_within(router, start, limit_ms)?.into_iter().for_each(&mut report);
+            }
+            if tree.bytes() > SEARCH_BYTES_MAX {
+                self.trees.young.remove(&key);
+            }
+        }
+        Ok(())
     }
 }
 
@@ -174,6 +195,23 @@ impl TravelTime for ByRoad {
     fn drive_by(&self, class: Class, from: Spot, to: Spot) -> Duration {
         let by_road = self.estimate(Trip::drive(from, to, class)).ok().and_then(Result::ok);
         by_road.map_or_else(|| self.line.drive(from, to), |(_, time)| time).min(DRIVE_MAX)
+    }
+
+    fn is_beyond(&self, class: Class, from: Spot, to: Spot, time: Duration) -> bool {
+        // Recorded times may be far shorter than those of a search.
+        if self.times().is_some() {
+            return false;
+        }
+        let trip = Trip::drive(from, to, class);
+        let mut cache = self.cache();
+        if let Some(Ok((_, known))) = cache.estimates.young.get(&trip) {
+            return *known > time;
+        }
+        let limit_ms = whole(f64::from(time.as_millis()) / self.router.traffic.unwrap_or(1.0));
+        let mut is_near = false;
+        let search = cache.searches.time_pairs(&self.router, trip, limit_ms, |ms| is_near |= ms <= limit_ms);
+        // A trip without a route takes the straight line.
+        search.is_ok() && !is_near && self.line.drive(from, to) > time
     }
 
     fn ride(&self, from: GeoPoint, to: GeoPoint, class: Class) -> Option<(u32, Duration)> {

@@ -67,3 +67,22 @@ pub mod fd_limit {
         false
     }
 }
+
+/// A browser has no files.
+#[derive(Debug, Default)]
+pub struct FileWatch;
+
+impl FileWatch {
+    /// Watches nothing.
+    ///
+    /// # Errors
+    /// Never.
+    pub fn new(_files: &[std::path::PathBuf]) -> std::io::Result<Self> {
+        Ok(Self)
+    }
+
+    /// Never returns.
+    pub async fn changed(&mut self) {
+        std::future::pending().await
+    }
+}

@@ -1,4 +1,4 @@
-//! A runtime abstraction over tokio and the browser: tasks, timers, clocks and the limit of open files.
+//! A runtime abstraction over tokio and the browser: tasks, timers, clocks, changes to files and the limit of open files.
 //!
 //! Natively these are the items of tokio and `std`. In a browser they have the same names and run on its event
 //! loop. Portable code takes them from here; tokio's channels and `select!` work on both.
@@ -16,7 +16,7 @@ use browser as platform;
 #[cfg(not(target_family = "wasm"))]
 use native as platform;
 
-pub use platform::{JoinHandle, JoinSet, fd_limit, spawn, spawn_blocking};
+pub use platform::{FileWatch, JoinHandle, JoinSet, fd_limit, spawn, spawn_blocking};
 pub use reply::reply;
 
 /// Timers.

@@ -36,7 +36,7 @@ fn timed(run: impl FnOnce() -> Report) -> (Report, f64) {
 }
 
 fn main() {
-    let city = City::grid().riders_per_hour(150.0).minutes(60).real_node_settings();
+    let city = City::grid().riders_per_hour(150.0).minutes(60);
     let (simulated, simulated_s) = timed(|| city.clone().drivers(50).run());
     let stands = city.scenario().expect("a grid").vehicles.clone();
     let (mixed, mixed_s) = timed(|| {

@@ -20,7 +20,7 @@ impl DriverRule for ByDemand {
 pub(crate) async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let rule = ByDemand { step: 0.1 };
 
-    let city = City::grid().drivers(20).riders_per_hour(240.0).minutes(10).real_node_settings();
+    let city = City::grid().drivers(20).riders_per_hour(240.0).minutes(10);
     let (usual, surging) = (city.run(), city.driver_rule(1.0, rule).run());
     surging.assert_sound();
     println!("{usual}\n{surging}");

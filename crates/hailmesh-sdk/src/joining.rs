@@ -2,6 +2,7 @@
 
 use std::error::Error as _;
 use std::path::Path;
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
@@ -22,13 +23,21 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(20);
 pub struct OfficeClient;
 
 impl OfficeClient {
+    fn build(is_plain: bool) -> Result<reqwest::Client, String> {
+        let builder = reqwest::Client::builder().connect_timeout(IDLE_TIMEOUT).read_timeout(IDLE_TIMEOUT);
+        // A kept connection would belong to the runtime of its first caller.
+        let builder = builder.redirect(reqwest::redirect::Policy::none()).pool_max_idle_per_host(0);
+        // Plain HTTP is for this machine only, which may have no root certificates.
+        if is_plain { builder.no_proxy().tls_certs_only([]) } else { builder }.build().map_err(cause)
+    }
+
     /// Sends a request, and returns once the response headers have arrived.
     async fn send(url: &str, body: Option<String>) -> Result<reqwest::Response, String> {
-        let builder = reqwest::Client::builder().connect_timeout(IDLE_TIMEOUT).read_timeout(IDLE_TIMEOUT);
-        let builder = builder.redirect(reqwest::redirect::Policy::none());
-        // Plain HTTP is for this machine only, which may have no root certificates.
-        let builder = if url.starts_with("http:") { builder.no_proxy().tls_certs_only([]) } else { builder };
-        let client = builder.build().map_err(cause)?;
+        // A client loads the root certificates, and a fleet has thousands of callers.
+        static PLAIN: LazyLock<Result<reqwest::Client, String>> = LazyLock::new(|| OfficeClient::build(true));
+        static SECURE: LazyLock<Result<reqwest::Client, String>> =
+            LazyLock::new(|| OfficeClient::build(false));
+        let client = if url.starts_with("http:") { PLAIN.clone() } else { SECURE.clone() }?;
         body.map_or_else(|| client.get(url), |body| client.post(url).body(body)).send().await.map_err(cause)
     }
 }

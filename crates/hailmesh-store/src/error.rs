@@ -72,6 +72,14 @@ impl Error {
         Self::Conflict { what: what.into() }
     }
 
+    /// The refusal of [`Store::copy_to`](crate::Store::copy_to) by a journal that is no SQLite file.
+    pub(crate) fn no_copy(what: &str) -> Self {
+        Self::Unavailable {
+            what: format!("a copy of {what}"),
+            detail: "only a journal in SQLite can be copied to a file".to_owned(),
+        }
+    }
+
     /// Names the record that caused a conflict.
     pub(crate) fn about(self, record: impl FnOnce() -> String) -> Self {
         match self {

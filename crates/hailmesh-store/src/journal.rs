@@ -1,12 +1,15 @@
 //! What every kind of journal does. [`Store`](crate::Store) describes each call.
 
 use std::ops::RangeInclusive;
+use std::path::Path;
 use std::pin::Pin;
+use std::sync::Arc;
 
-use hailmesh_market::journal::{Record, RideId, SlotRef};
+use hailmesh_market::journal::{Record, RideId, RideName, SlotRef};
 use hailmesh_types::{PeerKey, StatementId, Timestamp};
 use tokio::sync::Mutex;
 
+use crate::fleet::{CarDocument, Entries, EvictedRide};
 use crate::memory::Memory;
 use crate::orders::{OrderKey, OrderKeys, OrderWrite, StoredOrders};
 use crate::{EndedRides, Error};
@@ -44,6 +47,31 @@ pub(crate) trait Journal: Send + Sync {
     fn lacks_statement(&self, _: SlotRef, _: StatementId) -> Reply<'_, bool> {
         Box::pin(async { Ok(false) })
     }
+
+    fn copy_to<'a>(&'a self, _: &'a Path) -> Reply<'a, ()> {
+        Box::pin(async { Err(Error::no_copy("the journal")) })
+    }
+
+    /// Only a database holds the cars of a fleet.
+    fn part(&self, _car: &str) -> Option<Arc<dyn Journal>> {
+        None
+    }
+
+    fn documents(&self, _name: Option<&'static str>) -> Reply<'_, Vec<CarDocument>> {
+        Box::pin(async { Ok(Vec::new()) })
+    }
+
+    fn named_ride(&self, _: RideName) -> Reply<'_, Vec<Record>> {
+        Box::pin(async { Ok(Vec::new()) })
+    }
+
+    fn evicted_rides(&self, _ended: RangeInclusive<Timestamp>, _limit: usize) -> Reply<'_, Vec<EvictedRide>> {
+        Box::pin(async { Ok(Vec::new()) })
+    }
+
+    fn fleet_entries<'a>(&'a self, _: Entries<'a>) -> Reply<'a, Vec<String>> {
+        Box::pin(async { Ok(Vec::new()) })
+    }
 }
 
 impl Journal for Mutex<Memory> {
@@ -62,6 +90,14 @@ impl Journal for Mutex<Memory> {
 
     fn orders(&self) -> Reply<'_, StoredOrders> {
         Box::pin(async move { Ok(self.lock().await.orders.load()) })
+    }
+
+    fn documents(&self, name: Option<&'static str>) -> Reply<'_, Vec<CarDocument>> {
+        Box::pin(async move { Ok(self.lock().await.orders.documents(name)) })
+    }
+
+    fn fleet_entries<'a>(&'a self, wanted: Entries<'a>) -> Reply<'a, Vec<String>> {
+        Box::pin(async move { Ok(self.lock().await.orders.fleet_entries(wanted)) })
     }
 
     fn ended_order(&self, key: OrderKey) -> Reply<'_, Option<String>> {

@@ -45,6 +45,7 @@
 
 mod contacts;
 mod error;
+pub mod fleet;
 mod journal;
 mod key_value;
 mod memory;

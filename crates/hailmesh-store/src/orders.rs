@@ -1,5 +1,9 @@
 //! Orders and the feed, as a journal holds them: JSON documents that only the node's account interprets.
 
+use hailmesh_market::journal::RideId;
+
+use crate::fleet::CarDocument;
+
 /// Maximum number of ended orders in a journal. The oldest are deleted.
 pub const ENDED_ORDERS_KEPT: u64 = 65_536;
 /// Maximum number of entries of the feed. The oldest are deleted.
@@ -21,6 +25,12 @@ pub enum OrderWrite {
     Ended(OrderKey, String),
     /// Inserts or replaces the feed's entry with this number, from 1.
     Entry(u64, String),
+    /// The same in a fleet's feed, which is longer.
+    FleetEntry(u64, String),
+    /// Inserts or replaces a document of a fleet's car.
+    Document(CarDocument),
+    /// Sets whether a car's start leaves this ended ride out (P11.10).
+    Evicted(RideId, bool),
 }
 
 /// Shows no document, since one may hold places and names.
@@ -38,7 +48,7 @@ pub struct StoredOrders {
     pub header: Option<String>,
     /// The open orders, by their keys.
     pub open: Vec<String>,
-    /// The feed, by its numbers.
+    /// The feed, by its numbers; of a fleet's only the newest entries.
     pub feed: Vec<String>,
     /// The orders whose newest state is in a store that is gone. Their rows in this one, if any, are outdated.
     pub missing: Vec<OrderKey>,

@@ -6,10 +6,12 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use hailmesh_market::journal::{Record, RideId, SlotRef};
+use hailmesh_market::journal::{Record, RideId, RideName, SlotRef};
 use hailmesh_types::{PeerKey, PublicKey, StatementId, Timestamp};
 use hailmesh_wire::SigningKey;
+use parking_lot::Mutex;
 
+use crate::fleet::{CarDocument, Entries, EvictedRide};
 use crate::journal::Journal;
 use crate::key_value::{KeyValue, Rows};
 use crate::memory::Memory;
@@ -27,13 +29,11 @@ pub struct Options {
     /// Timeout of connecting to a database server and of each statement (Postgres). The
     /// default is 10 s.
     pub timeout: Duration,
-    /// Whether the journal shares eight connections with all others of this process that say so (Postgres).
-    pub shares_connections: bool,
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Self { max_bytes: None, timeout: Duration::from_secs(10), shares_connections: false }
+        Self { max_bytes: None, timeout: Duration::from_secs(10) }
     }
 }
 
@@ -47,7 +47,10 @@ pub struct Store {
     /// The journal that has the orders and the feed, if `journal` is in memory and they must outlast it.
     order_journal: Option<Arc<dyn Journal>>,
     witness: Option<Arc<dyn Witness>>,
+    /// Why the journal is not the one that this store has written to, while that is so.
+    doubt: Arc<Mutex<Option<Error>>>,
     kind: &'static str,
+    file: Option<Arc<Path>>,
 }
 
 impl Store {
@@ -82,7 +85,8 @@ impl Store {
                 "postgres",
             ),
         };
-        Ok(Self { journal, order_journal: None, witness: None, kind })
+        let file = if let StoreUrl::Sqlite(path) = url { Some(path.as_path().into()) } else { None };
+        Ok(Self { file, ..Self::of(journal, kind) })
     }
 
     /// Opens the journal of `identity` in a key-value store, and creates it if the store is empty. Like one in
@@ -91,23 +95,57 @@ impl Store {
     /// # Errors
     /// As [`Store::open`].
     pub async fn open_key_value(values: Box<dyn KeyValue>, identity: &PublicKey) -> Result<Self, Error> {
-        Ok(Self {
-            journal: Arc::new(Rows::open(values, identity).await?),
-            order_journal: None,
-            witness: None,
-            kind: "browser",
-        })
+        Ok(Self::of(Arc::new(Rows::open(values, identity).await?), "browser"))
     }
 
     /// A journal in memory, which is lost at the end of the process (P11.7).
     #[must_use]
     pub fn memory() -> Self {
-        Self {
-            journal: Arc::new(tokio::sync::Mutex::new(Memory::default())),
-            order_journal: None,
-            witness: None,
-            kind: "memory",
-        }
+        Self::of(Arc::new(tokio::sync::Mutex::new(Memory::default())), "memory")
+    }
+
+    fn of(journal: Arc<dyn Journal>, kind: &'static str) -> Self {
+        Self { journal, order_journal: None, witness: None, doubt: Arc::default(), kind, file: None }
+    }
+
+    /// The rows of one car in this fleet's journal; none unless that is a database. All parts share their commits.
+    /// Closing a part closes nothing.
+    #[must_use]
+    pub fn part(&self, car: &str) -> Option<Self> {
+        Some(Self { journal: self.journal.part(car)?, ..self.clone() })
+    }
+
+    /// The documents of this part, or only the one with this `name`. The whole journal gives those of that name in all parts.
+    pub async fn documents(&self, name: Option<&'static str>) -> Result<Vec<CarDocument>, Error> {
+        self.journal.documents(name).await
+    }
+
+    /// All slots of a ride of this part, and then its rows of the outbox; empty for an unknown ride.
+    pub async fn named_ride(&self, name: RideName) -> Result<Vec<Record>, Error> {
+        self.journal.named_ride(name).await
+    }
+
+    /// The last evicted rides of all cars that were firm and have ended in a period, the latest first.
+    pub async fn evicted_rides(
+        &self,
+        ended: RangeInclusive<Timestamp>,
+        limit: usize,
+    ) -> Result<Vec<EvictedRide>, Error> {
+        self.journal.evicted_rides(ended, limit).await
+    }
+
+    /// Entries of a fleet's feed, the oldest first unless [`Entries`] names another order.
+    pub async fn fleet_entries(&self, wanted: Entries<'_>) -> Result<Vec<String>, Error> {
+        self.journal.fleet_entries(wanted).await
+    }
+
+    /// Writes a consistent copy of the whole journal to a new or empty file, while all other calls wait. A new file
+    /// gets mode 0600. The caller syncs the copy, or removes it after a failure.
+    ///
+    /// # Errors
+    /// [`Error::Unavailable`] when the journal is not in SQLite, or the file cannot be written.
+    pub async fn copy_to(&self, path: &Path) -> Result<(), Error> {
+        self.journal.copy_to(path).await
     }
 
     /// The identity of a journal that has only orders. They belong to a home, whatever its identity.
@@ -122,7 +160,7 @@ impl Store {
     /// As [`Store::open_as`].
     pub async fn memory_with_orders_at(path: &Path, options: Options, creates: bool) -> Result<Self, Error> {
         let orders = platform::open_sqlite(path, &Self::identity_of_orders(), &options, creates).await?;
-        Ok(Self { order_journal: Some(orders), ..Self::memory() })
+        Ok(Self { order_journal: Some(orders), file: Some(path.into()), ..Self::memory() })
     }
 
     /// Tells a witness of every write from now on.
@@ -196,6 +234,7 @@ impl Store {
         if orders.is_empty() && batches.iter().all(|batch| batch.is_empty()) {
             return Ok(());
         }
+        self.doubt.lock().clone().map_or(Ok(()), Err)?;
         self.check_witness()?;
         self.witness.iter().for_each(|witness| witness.before(orders));
         match &self.order_journal {
@@ -350,7 +389,7 @@ impl Store {
     }
 
     /// Checks that the journal is still the one that this store has written to. It connects to a server again if that has
-    /// ended the session, and so takes the journal's lock again. Call it every few seconds.
+    /// ended the session, and so takes the journal's lock again.
     ///
     /// # Errors
     /// As [`Store::load`], and [`Error::Missing`].
@@ -359,10 +398,17 @@ impl Store {
         let Some((slot, id)) = self.witness.as_ref().and_then(|witness| witness.last_statement()) else {
             return self.journal_of_orders().start_mark().await.map(drop);
         };
-        if self.lacks_statement(slot, id).await? {
-            return Err(Error::Missing { what: "the newest part of the journal".to_owned() });
-        }
-        Ok(())
+        let missing = || Error::Missing { what: "the newest part of the journal".to_owned() };
+        let doubt = self.lacks_statement(slot, id).await?.then(missing);
+        // No other part may write on a journal that has lost statements.
+        self.doubt.lock().clone_from(&doubt);
+        doubt.map_or(Ok(()), Err)
+    }
+
+    /// The SQLite file of the journal or of its orders.
+    #[must_use]
+    pub fn file(&self) -> Option<&Path> {
+        self.file.as_deref()
     }
 
     /// `memory`, `sqlite`, `postgres` or `browser`.

@@ -96,7 +96,7 @@ impl FareBreakdown {
 
 impl Default for Tariff {
     /// The example tariff of the documentation: 2.50 + 1.20 a km + 0.30 a minute, at least
-    /// 5.00 USD. Three minutes of waiting are free, and so is cancelling within two
+    /// 5.00 USD. Three minutes of waiting are free, and so is cancelling within five
     /// minutes.
     fn default() -> Self {
         Self {
@@ -108,13 +108,15 @@ impl Default for Tariff {
             wait_per_min: 30,
             wait_free: Duration::from_mins(3),
             cancel_fee: 300,
-            cancel_free: Duration::from_mins(2),
+            cancel_free: Duration::from_mins(5),
             no_show_fee: 500,
             surge: SURGE_ONE,
         }
     }
 }
 
+/// The shortest time of free cancelling that counts as usual.
+const CANCEL_FREE_USUAL: Duration = Duration::from_mins(2);
 /// The shortest free waiting time that counts as usual.
 const WAIT_FREE_USUAL: Duration = Duration::from_mins(2);
 
@@ -152,7 +154,7 @@ impl Tariff {
     #[must_use]
     pub fn has_usual_cancelling(&self) -> bool {
         let usual = Self::usual_fees(self.base, self.per_min, self.minimum);
-        let is_late = self.cancel_free >= usual.cancel_free;
+        let is_late = self.cancel_free >= CANCEL_FREE_USUAL;
         self.cancel_fee == 0 || self.cancel_fee <= usual.cancel_fee && is_late
     }
 

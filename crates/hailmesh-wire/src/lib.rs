@@ -102,6 +102,7 @@ pub use receipt::{ClaimGrade, Receipt, ReceiptFacts};
 pub use route::Waypoint;
 pub use signatures::{Ed25519, SignatureTag, Signatures, SimulatedSignatures, StoredSignatures};
 pub use signed::{Body, Signed, Verified};
+pub use statements::handover::{Handover, HandoverCause};
 pub use statements::{
     Accept, AcceptMode, Ack, Address, Arrived, BoardAsk, Boarded, Complete, Confirm, Cosign, Counter,
     Credential, CredentialMode, Dispute, DriverOffer, DriverTerms, EnRoute, EndReason, Evidence,

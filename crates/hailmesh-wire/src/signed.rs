@@ -64,7 +64,8 @@ struct Inner<T> {
     bytes: Arc<[u8]>,
     header: Header,
     signer: PublicKey,
-    id: StatementId,
+    /// The hash, made on first use. Most statements that pass through a node are never named.
+    id: OnceLock<StatementId>,
     body: T,
     /// The result of the signature check. The bytes never change, so the hosts of a
     /// simulation that share a statement check it once.
@@ -79,9 +80,13 @@ struct Inner<T> {
 type ReadOnce = OnceLock<Result<AnyStatement, DecodeError>>;
 
 impl<T> Inner<T> {
-    fn new(bytes: Arc<[u8]>, header: Header, signer: PublicKey, id: StatementId, body: T) -> Self {
-        let (checked, certs, claim) = (OnceLock::new(), OnceLock::new(), OnceLock::new());
+    fn new(bytes: Arc<[u8]>, header: Header, signer: PublicKey, body: T) -> Self {
+        let (id, checked, certs, claim) = Default::default();
         Self { bytes, header, signer, id, body, checked, certs, claim }
+    }
+
+    fn id(&self) -> &StatementId {
+        self.id.get_or_init(|| self.header.id(&self.bytes[self.header.body.clone()]))
     }
 }
 
@@ -123,8 +128,7 @@ impl<T: Body> Signed<T> {
         let body = decode_body(raw)?;
         let signer = PublicKey::from_bytes(&header.signer)
             .map_err(|error| DecodeError::new("P2.8", format!("signer: {error}")))?;
-        let id = header.id(raw);
-        Ok(Self { inner: Arc::new(Inner::new(bytes, header, signer, id, body)) })
+        Ok(Self { inner: Arc::new(Inner::new(bytes, header, signer, body)) })
     }
 
     /// The decoded body of the statement.
@@ -148,13 +152,13 @@ impl<T: Body> Signed<T> {
     /// The statement's id (P2.6).
     #[must_use]
     pub fn id(&self) -> StatementId {
-        self.inner.id
+        *self.inner.id()
     }
 
     /// The statement's id (P2.6), by reference.
     #[must_use]
     pub fn id_ref(&self) -> &StatementId {
-        &self.inner.id
+        self.inner.id()
     }
 
     /// The envelope as received.
@@ -247,7 +251,7 @@ impl<T> Eq for Signed<T> {}
 impl<T: Debug> Debug for Signed<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Signed")
-            .field("id", &self.inner.id)
+            .field("id", self.inner.id())
             .field("signer", &self.inner.signer)
             .field("body", &self.inner.body)
             .finish()
@@ -282,8 +286,7 @@ impl<T: Body> Verified<T> {
         let sign = |message: &[u8]| signatures.sign(key, message);
         let (header, bytes) = Header::seal(T::CODE, network, *signer.as_bytes(), &raw, sign);
         debug_assert!(bytes.len() <= T::KIND.bytes_max(), "a {} of {} bytes", T::KIND, bytes.len());
-        let id = header.id(&raw);
-        Self { signed: Signed { inner: Arc::new(Inner::new(bytes.into(), header, signer, id, body)) } }
+        Self { signed: Signed { inner: Arc::new(Inner::new(bytes.into(), header, signer, body)) } }
     }
 
     /// Reads a statement that this node has verified or signed before. It is decoded and

@@ -21,8 +21,9 @@ pub enum Subject {
 /// `/hailmesh/1/<network>/riders/<cell>` or `/hailmesh/1/<network>/evidence`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Topic {
-    network: NetworkName,
+    /// The subject comes first, because it decides nearly every comparison.
     subject: Subject,
+    network: NetworkName,
 }
 
 /// A text that is not a topic of this protocol.

@@ -84,7 +84,7 @@ TRY AND TEST
 MANAGE
   key          the node's identity key: new, show, export, import
   config       the node's settings: init, show, check
-  store        the journal: move, adopt, clear, forget
+  store        the journal: move, adopt, clear, forget, backup
   prices       the week's prices of a driver or a co-op, by the hour
   export       write all rides as a table: hailmesh export --out rides.csv
   erase        erase other people's contact details: hailmesh erase --older-than 30d

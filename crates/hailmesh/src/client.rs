@@ -1,5 +1,7 @@
 //! The client of a running node.
 
+use std::fs::File;
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -14,8 +16,10 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use sse_stream::{Sse, SseByteStream};
 
+use crate::cli::RoleArg;
 use crate::exit::{Exit, Failure};
-use crate::homes::Homes;
+use crate::fleet_home;
+use crate::homes::{Homes, InFleet};
 use crate::output::Output;
 
 /// Timeout of answers that the node does not delay on purpose.
@@ -41,6 +45,9 @@ pub struct Client {
     file: ApiFile,
     token: Token,
     http: reqwest::Client,
+    /// The car of a fleet whose routes take the place of the node's.
+    car: Option<String>,
+    is_fleet: bool,
 }
 
 /// Which node a command uses when several run.
@@ -54,11 +61,45 @@ pub(crate) enum Pick {
     Only,
 }
 
-/// All running nodes of these homes, riders first.
+/// All running nodes of these homes, riders first. A command that works in a fleet gets the car that it names, or the
+/// fleet if no other node runs.
 ///
 /// # Errors
-/// Code 3 when none runs, 5 when one refuses the token.
+/// Code 3 when none runs, 5 when one refuses the token, 2 when `--car` is missing or has no fleet.
 pub(crate) async fn running(homes: &Homes) -> Result<Vec<(Client, NodeJson)>, Failure> {
+    let fleet = homes.of(RoleArg::Fleet);
+    let found = match homes.in_fleet() {
+        InFleet::Nothing => return running_candidates(homes).await,
+        InFleet::Car(car) => return Ok(vec![open_car(&fleet, car).await?]),
+        InFleet::Whole | InFleet::UnnamedCar => match running_candidates(homes).await {
+            Err(failure) if failure.exit == Exit::Unreachable && !homes.is_named() => {
+                let opened = Client::open(&fleet).await;
+                vec![opened.map_err(|own| if own.exit == Exit::Unreachable { failure } else { own })?]
+            }
+            found => found?,
+        },
+    };
+    if *homes.in_fleet() == InFleet::UnnamedCar && found.iter().any(|(client, _)| client.is_fleet) {
+        return Err(Failure::usage("in a fleet this command is for one car: add --car NAME")
+            .hint("`hailmesh status` lists the cars, and `hailmesh ride list` their rides"));
+    }
+    Ok(found)
+}
+
+/// A car of the fleet that runs in a home, and the car's status.
+async fn open_car(home: &Path, car: &str) -> Result<(Client, NodeJson), Failure> {
+    match Client::open(home).await {
+        Ok((fleet, _)) if fleet.is_fleet => Client { car: Some(car.to_owned()), ..fleet }.with_status().await,
+        Err(failure) if fleet_home::is_fleet(home) => Err(failure),
+        _ => Err(Failure::usage(format!(
+            "--car names a car of a fleet, and {} is no fleet's home",
+            home.display()
+        ))
+        .hint("leave --car out, or name the fleet's home with --home")),
+    }
+}
+
+async fn running_candidates(homes: &Homes) -> Result<Vec<(Client, NodeJson)>, Failure> {
     let candidates = homes.candidates();
     let mut running = Vec::new();
     let mut refused = None;
@@ -136,8 +177,8 @@ impl Client {
     }
 
     async fn with_status(self) -> Result<(Self, NodeJson), Failure> {
-        match self.get("/v1/node").await {
-            Ok(node) => Ok((self, node)),
+        match self.get::<NodeJson>("/v1/node").await {
+            Ok(node) => Ok((Self { is_fleet: node.role == RoleArg::Fleet.name(), ..self }, node)),
             // A killed node left the file, and another program uses its port now.
             Err(failure) if failure.exit == Exit::Unauthorised && !is_locked(&self.home) => {
                 Err(self.gone("another program has taken its port"))
@@ -171,7 +212,19 @@ impl Client {
             .connect_timeout(Duration::from_secs(3))
             .build()
             .map_err(|error| Failure::failed(format!("http client: {error}")))?;
-        Ok(Self { home: home.to_owned(), file, token, http })
+        Ok(Self { home: home.to_owned(), file, token, http, car: None, is_fleet: false })
+    }
+
+    /// Whether this is the API of a whole fleet, and not that of a node or a car.
+    pub(crate) const fn is_fleet(&self) -> bool {
+        self.is_fleet
+    }
+
+    fn url(&self, path: &str) -> String {
+        match self.car.as_ref().zip(path.strip_prefix("/v1/")) {
+            Some((car, rest)) => format!("{}/v1/cars/{car}/{rest}", self.file.url),
+            None => format!("{}{path}", self.file.url),
+        }
     }
 
     /// The home of the node.
@@ -223,10 +276,7 @@ impl Client {
     }
 
     pub(crate) fn request(&self, method: reqwest::Method, path: &str) -> reqwest::RequestBuilder {
-        self.http
-            .request(method, format!("{}{path}", self.file.url))
-            .bearer_auth(self.token.expose())
-            .timeout(REQUEST_TIMEOUT)
+        self.http.request(method, self.url(path)).bearer_auth(self.token.expose()).timeout(REQUEST_TIMEOUT)
     }
 
     async fn send(&self, request: reqwest::RequestBuilder) -> Result<reqwest::Response, Failure> {
@@ -376,6 +426,23 @@ impl Client {
         Ok(bytes.map_err(|error| self.gone(&error.without_url().to_string()))?.to_vec())
     }
 
+    /// GET of a file of any size, which is written as it arrives. An answer that is cut short fails.
+    pub(crate) async fn download(
+        &self,
+        path: &str,
+        patience: Duration,
+        file: &mut File,
+    ) -> Result<(), Failure> {
+        let mut response = self.granted(self.request(reqwest::Method::GET, path).timeout(patience)).await?;
+        while let Some(chunk) =
+            response.chunk().await.map_err(|error| self.gone(&error.without_url().to_string()))?
+        {
+            file.write_all(&chunk)
+                .map_err(|error| Failure::failed(format!("cannot write the copy: {error}")))?;
+        }
+        Ok(())
+    }
+
     async fn granted(&self, request: reqwest::RequestBuilder) -> Result<reqwest::Response, Failure> {
         let response = self.send(request).await?;
         if response.status().is_success() { Ok(response) } else { Err(refusal(response).await.failure) }
@@ -390,7 +457,7 @@ impl Client {
         after: Option<u64>,
         mut each: impl FnMut(StreamItem) -> Result<(), Failure>,
     ) -> Result<(), Failure> {
-        let path = format!("{}/v1/events", self.file.url);
+        let path = self.url("/v1/events");
         let mut request =
             self.http.get(path).bearer_auth(self.token.expose()).header(header::ACCEPT, "text/event-stream");
         if let Some(after) = after {

@@ -8,17 +8,32 @@ use std::path::{Path, PathBuf};
 
 use hailmesh_node::home;
 
+use crate::cli::fleet::FleetCarArg;
 use crate::cli::{Global, RoleArg};
 use crate::exit::Failure;
 
 /// Roles in the order in which their homes are searched.
 const ROLES: [RoleArg; 3] = [RoleArg::Rider, RoleArg::Driver, RoleArg::Relay];
 
+/// What a command means in a fleet.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum InFleet {
+    /// Nothing: the command does not look for a fleet.
+    Nothing,
+    /// The whole fleet.
+    Whole,
+    /// One car, which the user has not named.
+    UnnamedCar,
+    /// The car of `--car`.
+    Car(String),
+}
+
 /// The homes of this user.
 #[derive(Debug, Clone)]
 pub(crate) struct Homes {
     named: Option<PathBuf>,
     base: PathBuf,
+    in_fleet: InFleet,
 }
 
 impl Homes {
@@ -27,7 +42,31 @@ impl Homes {
     /// # Errors
     /// When neither a flag nor the system names a folder.
     pub(crate) fn new(global: &Global) -> Result<Self, Failure> {
-        Ok(Self { named: global.home.clone(), base: global.shared_folder()? })
+        Ok(Self { named: global.home.clone(), base: global.shared_folder()?, in_fleet: InFleet::Nothing })
+    }
+
+    /// Returns these homes for a command that a whole fleet answers, too.
+    #[must_use]
+    pub(crate) fn or_fleet(&self) -> Self {
+        Self { in_fleet: InFleet::Whole, ..self.clone() }
+    }
+
+    /// Returns these homes for a command that in a fleet needs `--car`.
+    #[must_use]
+    pub(crate) fn or_car(&self, flag: &FleetCarArg) -> Self {
+        Self { in_fleet: flag.car.clone().map_or(InFleet::UnnamedCar, InFleet::Car), ..self.clone() }
+    }
+
+    /// The same homes, for a command that means the whole fleet unless `--car` is given.
+    #[must_use]
+    pub(crate) fn or_fleet_or_car(&self, flag: &FleetCarArg) -> Self {
+        if flag.car.is_some() { self.or_car(flag) } else { self.or_fleet() }
+    }
+
+    /// What the command means in a fleet.
+    #[must_use]
+    pub(crate) const fn in_fleet(&self) -> &InFleet {
+        &self.in_fleet
     }
 
     /// Whether `--home` or its variable names the home.
@@ -107,7 +146,7 @@ mod tests {
         let named = Homes::new(&Global { home: Some("/x".into()), ..Global::default() }).unwrap();
         assert_eq!(named.of(RoleArg::Driver), named.of(RoleArg::Rider));
         assert_eq!(named.candidates(), [PathBuf::from("/x")]);
-        let default = Homes { named: None, base: "/data/hailmesh".into() };
+        let default = Homes { named: None, base: "/data/hailmesh".into(), in_fleet: InFleet::Nothing };
         assert_eq!(default.of(RoleArg::Driver), PathBuf::from("/data/hailmesh/driver"));
         assert_eq!(default.candidates()[0], PathBuf::from("/data/hailmesh/rider"));
         assert_eq!(default.single(None).unwrap_err().exit, Exit::Usage);

@@ -29,6 +29,7 @@ mod office_client;
 pub mod output;
 mod receipt_report;
 mod service;
+mod statement_workbook;
 mod track;
 mod workbook;
 

@@ -27,11 +27,14 @@ def call(method: str, path: str, body: Any = None) -> Any:
 for car, tracker in json.loads(trackers.read_text()).items():
     call("PUT", f"cars/{car}", {"accept": "ask", "vehicle": {"plate": tracker["plate"]}})
 
-last_event = 0
+last_event, last_written = 0, None
 while True:
-    fixes = [{"car": car, **tracker["fix"]} for car, tracker in json.loads(trackers.read_text()).items()]
-    for refused in call("PUT", "positions", {"items": fixes})["refused"]:
-        print(f"car {refused['car']}: {refused['detail']}", file=sys.stderr)
+    # Each report is sent once. Repeating it would keep the car of a dead tracker on offer.
+    if (written := trackers.stat().st_mtime_ns) != last_written:
+        last_written, reports = written, json.loads(trackers.read_text())
+        fixes = [{"car": car, **tracker["fix"]} for car, tracker in reports.items() if "fix" in tracker]
+        for refused in call("PUT", "positions", {"items": fixes})["refused"]:
+            print(f"car {refused['car']}: {refused['detail']}", file=sys.stderr)
 
     events = call("GET", f"events/page?after={last_event}&wait=2s")
     last_event = events["next"]
@@ -45,6 +48,8 @@ while True:
 
     after, feed_id = books.execute("SELECT next, feed_id FROM cursor").fetchone()
     feed = call("GET", f"feed?after={after}" + (f"&feed_id={feed_id}" if feed_id else ""))
+    if feed["has_gap"] and feed["feed_id"] == feed_id:  # A new feed starts again, which is no loss.
+        sys.exit("The feed has lost entries. Complete the books from the statement, then reset the cursor.")
     with books:  # The rides and the cursor are one transaction, so each change counts once.
         for entry in feed["items"]:
             signed = entry["signed"] and entry["signed"]["amount"]

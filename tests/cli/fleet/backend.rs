@@ -71,7 +71,7 @@ async fn a_restored_fleet_does_not_know_how_a_ride_has_ended_and_the_backend_kee
     shell(&place, "rm -r data/hailmesh/fleet; mv backup data/hailmesh/fleet");
     place.json(0, &["store", "forget", "--role", "fleet"]);
     let (fleet, api) = start(&place, &[]);
-    assert!(fleet.stderr().contains("cars/17 is not that of the last run"), "{}", fleet.stderr());
+    assert!(fleet.stderr().contains("journal is not that of the last run"), "{}", fleet.stderr());
     let entry = api.wait_item("feed", |entry| entry["state"] == "unknown").await;
     assert!(entry["agreement"].is_string() && entry["signed"].is_null(), "{entry}");
     let statement = api.call("GET statement").await;
@@ -84,7 +84,7 @@ async fn a_restored_fleet_does_not_know_how_a_ride_has_ended_and_the_backend_kee
     assert_eq!(rows, [("completed".to_owned(), 500)]);
 }
 
-async fn open_city(place: &Place, flags: &[&str]) -> (Node, [Api; 3]) {
+pub(super) async fn open_city(place: &Place, flags: &[&str]) -> (Node, [Api; 3]) {
     let server = place.start(&[&["sim", "serve", "--json", "--fleet=0", "--loss=0"], flags].concat());
     let city = Api::of_json(&serde_json::from_str(&server.wait_stdout(|_| true)).unwrap());
     let add = async |role: &str| {
@@ -116,9 +116,9 @@ async fn a_simulated_fleet_pauses_by_the_clock_of_the_city_and_carries_its_rider
     assert!(!types.contains(&json!("offer_published")), "{types:?}");
     fleet.send("PUT cars/17", json!({ "accept": "ask" })).await;
     fleet.send("PUT positions", fix.clone()).await;
-    advance(29_000).await;
+    advance(149_000).await;
     let car = fleet.call("GET cars/17").await;
-    assert_eq!((&car["offered"], &car["position_age_ms"]), (&json!(true), &json!(29_000)), "{car}");
+    assert_eq!((&car["offered"], &car["position_age_ms"]), (&json!(true), &json!(149_000)), "{car}");
     advance(2_000).await;
     let car = fleet.call("GET cars/17").await;
     assert_eq!((&car["state"], &car["offered"]), (&json!("paused"), &json!(false)), "{car}");

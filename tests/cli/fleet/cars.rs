@@ -50,7 +50,8 @@ async fn bad_input_is_named_and_stops_nothing_else() {
     let fix = |car: &str, at_ms: i64| json!({ "car": car, "lat": 40.759, "lon": -73.9845, "at_ms": at_ms });
     let refusals = [
         (fix("a", now_ms - 1), "later fix"),
-        (fix("a", now_ms / 1_000), "expected a fix of the 600000 ms"),
+        (fix("a", now_ms / 1_000), "seconds"),
+        (fix("a", now_ms - 700_000), "is older than"),
         (fix("a", now_ms + 3_600_000), "future"),
         (fix("b", now_ms), "no car b"),
         (json!({ "car": "a", "lat": 0, "lon": 0 }), "without a fix"),
@@ -76,18 +77,17 @@ async fn bad_input_is_named_and_stops_nothing_else() {
         ("PUT cars/b", json!({ "seats": 99 }), 422, "99"),
         ("GET cars/b/rides", json!({}), 404, "no car b"),
         ("DELETE cars/b", json!({}), 404, "no car b"),
-        ("GET rides", json!({}), 404, "/v1/cars/{car}"),
+        ("GET offer", json!({}), 404, "/v1/cars/{car}"),
         ("GET statement?without=b", json!({}), 400, "no car"),
     ] {
         api.refuses(line, body, status, words).await;
     }
     assert_eq!(items(&api.call("GET cars").await).len(), 1);
 
-    let with_token = |token: &str| Api { url: api.url.clone(), token: token.to_owned() };
-    let reader = with_token(word(&api.call("GET tokens").await["read"]));
+    let reader = api.with_token(&api.call("GET tokens").await["read"]);
     for line in ["PUT cars/a", "PUT positions", "DELETE cars/a/offer", "GET feed"] {
         reader.refuses(line, json!({}), 403, "scope").await;
-        with_token("none").refuses(line, json!({}), 401, "token").await;
+        api.with_token(&json!("none")).refuses(line, json!({}), 401, "token").await;
     }
     assert_eq!(reader.call("GET cars/a/state").await["state"], "free");
 
@@ -97,6 +97,19 @@ async fn bad_input_is_named_and_stops_nothing_else() {
     assert!(place.refused(7, &["--home", &home, "driver", "--no-mdns"]).contains("home of a fleet"));
     assert!(place.refused(7, &["fleet", "--no-mdns", "--store", "memory"]).contains("Postgres"));
     assert!(place.refused(7, &["fleet", "--no-mdns", "--tariff", "base=2.50"]).contains("lacks"));
+}
+
+#[tokio::test]
+async fn the_streams_of_many_cars_leave_room_for_the_backend() {
+    let place = Place::of_new_user("fleet-streams");
+    let (_fleet, api) = start(&place, &LONG_FIXES);
+    let mut streams = Vec::new();
+    for car in 0..70 {
+        api.add_car(&car.to_string()).await;
+        streams.push(api.request(&format!("GET cars/{car}/events")).send().await.unwrap());
+    }
+    assert!(streams.iter().all(|stream| stream.status() == 200));
+    assert_eq!(api.call("GET feed?after=0&wait=1s").await["items"], json!([]));
 }
 
 #[tokio::test]

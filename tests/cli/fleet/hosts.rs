@@ -16,7 +16,7 @@ use crate::server::Server;
 
 #[tokio::test]
 #[cfg_attr(any(lacks = "time", lacks = "initdb"), ignore = "slow; set HAILMESH_TEST_ALL=1; needs Postgres")]
-async fn twelve_cars_share_eight_connections_through_a_crash_of_the_server_and_a_standby_takes_over() {
+async fn twelve_cars_share_one_connection_through_a_crash_of_the_server_and_a_standby_takes_over() {
     let (mut server, place) = (Server::private().await, Place::of_new_user("fleet-postgres"));
     let url = server.url.clone();
     let flags = [&["--store", &url], &LONG_FIXES[..]].concat();
@@ -30,30 +30,89 @@ async fn twelve_cars_share_eight_connections_through_a_crash_of_the_server_and_a
         let mut admin = PgConnection::connect(&url).await.unwrap();
         json!(sqlx::query_scalar::<_, i64>(count).fetch_one(&mut admin).await.unwrap())
     };
-    until(connections, |count| (1..=8).contains(&count.as_i64().unwrap())).await;
+    until(connections, |count| count == 1).await;
+    api.refuses("GET backup", json!({}), 409, "pg_dump").await;
     api.locate(&["7"]).await;
     hotel.order("1").await;
     let ride = api.agreed(&hotel, "1").await;
 
     server.crash();
     server.restart().await;
-    let is_working = |cars: &Value| items(cars).iter().all(|car| car["problem"].is_null());
+    let is_working = |cars: &Value| {
+        items(cars).iter().all(|car| car["problem"].as_str().is_none_or(|problem| problem.contains("no fix")))
+    };
     api.until("GET cars", is_working).await;
     api.call(&format!("POST {}/arrive", ride.0)).await;
     api.wait_item("feed", |entry| entry["state"] == "arrived").await;
 
-    let (home, standby) = (text(&place.home("fleet")), text(&place.path("standby")));
-    assert!(Command::new("cp").args(["-a", &home, &standby]).status().unwrap().success());
+    let (home, standby, stale) =
+        (text(&place.home("fleet")), text(&place.path("standby")), text(&place.path("stale")));
+    for copy in [&standby, &stale] {
+        assert!(Command::new("cp").args(["-a", &home, copy]).status().unwrap().success());
+    }
     let on_standby = [&["--home", &standby, "fleet", "--tariff", TARIFF], &flags[..]].concat();
     place.json(0, &["--home", &standby, "store", "adopt"]);
     let second = place.start(&on_standby);
     assert_eq!(second.ended(), Some(6), "{}", second.stderr());
     fleet.kill();
-    let _standby = place.node(&on_standby);
+    let fleet = place.node(&on_standby);
     let api = Api::of_home(&place.path("standby"));
     api.drive(&hotel, &ride).await;
     assert_eq!(whole_feed(&api, &["7"]).await["has_gap"], false);
     assert_eq!(items(&api.call("GET statement").await).len(), 1);
+
+    fleet.kill();
+    place.json(0, &["--home", &stale, "store", "adopt"]);
+    let refusal = place.refused(1, &["--home", &stale, "fleet", "--no-mdns", "--store", &url]);
+    assert!(refusal.contains("this home is older than its journal"), "{refusal}");
+}
+
+#[tokio::test]
+#[cfg_attr(
+    any(lacks = "time", lacks = "faketime", lacks = "initdb"),
+    ignore = "slow; set HAILMESH_TEST_ALL=1; needs faketime and Postgres"
+)]
+async fn a_ride_that_only_the_journal_holds_is_shown_and_can_be_corrected() {
+    let (server, mut place) = (Server::private().await, Place::of_new_user("fleet-eviction"));
+    let flags = [&["--store", &server.url], &LONG_FIXES[..]].concat();
+    let (fleet, api) = start(&place, &flags);
+    let (rider, hotel) = start_hotel(&place, &api).await;
+    api.add_car("a").await;
+    api.locate(&["a"]).await;
+    hotel.order("1").await;
+    let ride = api.agreed(&hotel, "1").await;
+    api.drive(&hotel, &ride).await;
+    api.send(&format!("POST {}/paid", ride.0), json!({ "method": "cash" })).await;
+    let paid = hotel.wait_item("feed", |entry| entry["paid"].is_object()).await;
+    // A car keeps its last ride in memory.
+    api.locate(&["a"]).await;
+    hotel.order("2").await;
+    api.agreed(&hotel, "2").await;
+    let (shown, statement) = (api.call(&format!("GET {}", ride.0)).await, api.call("GET statement").await);
+    assert_eq!((rider.terminate(), fleet.terminate()), (Some(0), Some(0)));
+
+    let preload = format!("LD_PRELOAD={}", crate::machine::faketime());
+    place.go_through(&["env", &preload, "FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME=+20m"]);
+    let (_fleet, api) = start(&place, &flags);
+    let (_rider, hotel) = start_hotel(&place, &api).await;
+    let evicted = async || {
+        let mut admin = PgConnection::connect(&server.url).await.unwrap();
+        let enter =
+            "SELECT set_config('search_path', schemaname, false) FROM pg_tables WHERE tablename = 'slots'";
+        sqlx::query(enter).execute(&mut admin).await.unwrap();
+        let count = sqlx::query_scalar::<_, i64>("SELECT count(*) FROM slots WHERE is_evicted = 1");
+        json!(count.fetch_one(&mut admin).await.unwrap())
+    };
+    until(evicted, |count| count == 1).await;
+    assert_eq!(api.call("GET statement").await["items"][0], statement["items"][0]);
+    assert_eq!(items(&api.call("GET cars/a/rides").await).len(), 2);
+
+    hotel.call(&format!("POST rides/{}/correct?total=400", word(&paid["ride_id"]))).await;
+    let details = format!("GET {}/details", ride.0);
+    api.until(&details, |it| it["correction"]["asked"].is_object()).await;
+    assert_eq!(api.call(&format!("GET {}", ride.0)).await["agreement"], shown["agreement"]);
+    api.call(&format!("POST {}/accept?total=400", ride.0)).await;
+    api.wait_item("feed", |entry| entry["signed"]["amount"] == 400).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -147,4 +206,28 @@ fn behind_a_public_relay_no_car_opens_a_port() {
     listening.args(&way[1..]).args(["ss", "-Hltn"]);
     let ports = String::from_utf8(finish(listening).stdout).unwrap();
     assert!(ports.lines().count() == 1 && ports.contains(url.trim_start_matches("http://")), "{ports}");
+}
+
+#[tokio::test]
+#[cfg_attr(lacks = "example-rider", ignore = "needs Node 26 and the packages of the example rider")]
+async fn the_example_rider_on_js_libp2p_rides_through_the_port() {
+    let place = Place::of_new_user("fleet-js");
+    let (_fleet, api) = start(&place, &LONG_FIXES);
+    api.add_car("a").await;
+    api.locate(&["a"]).await;
+    let invite = api.call("GET invite").await;
+    let (relay, receipt) =
+        (word(&invite["invite"]).trim_start_matches("hailmesh:"), text(&place.path("receipt")));
+    let mut command = Command::new("node");
+    command.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/hailmesh-wire/examples/rider/rider.js"));
+    command.args(["fleet-js", relay, "40.759,-73.9845", "40.76,-73.984", &receipt]);
+    let rider = Node::spawn(command);
+    let firm = rider.wait_stdout(|line| line.starts_with("firm: "));
+    let entry = api.wait_item("feed", |entry| entry["state"] == "en_route").await;
+    let ride = format!("cars/a/rides/{}", word(&entry["ride_id"]));
+    api.call(&format!("POST {ride}/arrive")).await;
+    api.send(&format!("POST {ride}/board"), json!({ "code": firm.rsplit(' ').next() })).await;
+    api.call(&format!("POST {ride}/complete")).await;
+    rider.wait_stdout(|line| line.starts_with("check it with: "));
+    assert_eq!(place.json(0, &["verify", &receipt])["facts"]["cosigned"], true);
 }

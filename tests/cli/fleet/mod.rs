@@ -1,9 +1,16 @@
 //! `hailmesh fleet`, as a taxi company's backend uses it.
 
 mod backend;
+mod books;
 mod cars;
+mod handover;
+mod health;
+pub(crate) mod histories;
 mod hosts;
 mod restarts;
+mod shifts;
+mod trackers;
+mod troubles;
 mod upgrade;
 
 use std::path::Path;
@@ -32,6 +39,10 @@ impl Api {
 
     fn of_json(access: &Value) -> Self {
         Self { url: word(&access["url"]).to_owned(), token: word(&access["token"]).to_owned() }
+    }
+
+    fn with_token(&self, token: &Value) -> Self {
+        Self { url: self.url.clone(), token: word(token).to_owned() }
     }
 
     /// The request for a line such as `GET cars`.
@@ -94,10 +105,31 @@ impl Api {
         assert_eq!(self.send("PUT positions", json!({ "items": fixes })).await["refused"], json!([]));
     }
 
+    /// Adds a car at the hotel's door, and waits until it is on offer.
+    async fn add_offered(&self, car: &str) {
+        self.add_car(car).await;
+        self.locate(&[car]).await;
+        self.until(&format!("GET cars/{car}"), |car| car["offered"] == true).await;
+    }
+
+    async fn takes_fix(&self, fix: Value) {
+        assert_eq!(self.send("PUT positions", json!({ "items": [fix] })).await["refused"], json!([]));
+    }
+
+    async fn refuses_fix(&self, fix: Value, words: &str) {
+        let taken = self.send("PUT positions", json!({ "items": [fix] })).await;
+        assert!(taken["accepted"] == 0 && word(&taken["refused"][0]["detail"]).contains(words), "{taken}");
+    }
+
     /// Orders a ride so short that it may end at once.
     async fn order(&self, key: &str) {
-        let trip =
-            json!({ "from": { "lat": 40.759, "lon": -73.9845 }, "to": { "lat": 40.76, "lon": -73.984 } });
+        self.order_with(key, json!({})).await;
+    }
+
+    /// As [`Api::order`], with further fields of the trip.
+    async fn order_with(&self, key: &str, mut trip: Value) {
+        trip["from"] = json!({ "lat": 40.759, "lon": -73.9845 });
+        trip["to"] = json!({ "lat": 40.76, "lon": -73.984 });
         self.send(&format!("PUT orders/{key}"), json!({ "trip": trip })).await;
     }
 

@@ -4,10 +4,13 @@ use std::fs;
 use std::process::Command;
 
 use serde_json::{Value, json};
+use sqlx::sqlite::{SqliteConnectOptions, SqliteConnection};
+use sqlx::{ConnectOptions as _, Connection as _};
 
-use super::{Api, LONG_FIXES, items, start, start_hotel, word};
+use super::{Api, LONG_FIXES, TARIFF, items, start, start_hotel, word};
 use crate::coop::people::until;
 use crate::process::{Place, text, texts};
+use crate::server::Server;
 use crate::upgrade::files;
 
 /// Waits until the fleet's feed holds each entry of these cars' own feeds once, and in order. Returns the feed.
@@ -17,7 +20,7 @@ pub(super) async fn whole_feed(api: &Api, cars: &[&str]) -> Value {
         entry
             .as_object_mut()
             .unwrap()
-            .retain(|name, _| !["car", "number", "vehicle"].contains(&name.as_str()));
+            .retain(|name, _| !["car", "driver", "number", "vehicle"].contains(&name.as_str()));
         entry
     };
     let both = async || {
@@ -41,8 +44,19 @@ pub(super) async fn whole_feed(api: &Api, cars: &[&str]) -> Value {
 
 #[tokio::test]
 async fn the_feed_tells_each_change_once_although_the_fleet_is_killed_after_every_step() {
+    kill_after_every_step(&LONG_FIXES).await;
+}
+
+#[tokio::test]
+#[cfg_attr(any(lacks = "time", lacks = "initdb"), ignore = "slow; set HAILMESH_TEST_ALL=1; needs Postgres")]
+async fn a_fleet_on_postgres_is_killed_after_every_step() {
+    let server = Server::private().await;
+    kill_after_every_step(&[&["--store", &server.url], &LONG_FIXES[..]].concat()).await;
+}
+
+async fn kill_after_every_step(flags: &[&str]) {
     let place = Place::of_new_user("fleet-kills");
-    let (mut fleet, mut api) = start(&place, &LONG_FIXES);
+    let (mut fleet, mut api) = start(&place, flags);
     let (_hotel, hotel) = start_hotel(&place, &api).await;
     for car in ["a", "b"] {
         api.add_car(car).await;
@@ -66,7 +80,7 @@ async fn the_feed_tells_each_change_once_although_the_fleet_is_killed_after_ever
         }
         // The car has stored the step, and its entry is on the way.
         fleet.kill();
-        (fleet, api) = start(&place, &LONG_FIXES);
+        (fleet, api) = start(&place, flags);
         assert_eq!(api.call("GET cars/a").await["offered"], false, "no fix outlasts a restart");
     }
     for car in ["a", "b"] {
@@ -80,48 +94,59 @@ async fn the_feed_tells_each_change_once_although_the_fleet_is_killed_after_ever
     assert_eq!(api.call("GET events/page?after=7").await["lagged"], json!({ "missed": 0 }));
 }
 
+/// Opens the journal of a fleet, as an operator's tool would.
+async fn journal(place: &Place) -> SqliteConnection {
+    SqliteConnectOptions::new().filename(place.home("fleet").join("hailmesh.db")).connect().await.unwrap()
+}
+
 #[tokio::test]
 async fn a_restart_keeps_a_cars_own_prices_and_its_ended_shift_and_a_damaged_car_stops_no_other() {
     let place = Place::of_new_user("fleet-damage");
-    let (fleet, api) = start(&place, &LONG_FIXES);
-    for car in ["usual", "dear", "damaged", "gone"] {
+    let (fleet, api) = start(&place, &["--tariff", &format!("{TARIFF},surge=1500")]);
+    for car in ["usual", "dear", "damaged"] {
         api.add_car(car).await;
     }
     api.send("PUT cars/dear", json!({ "tariff": { "base": 900 } })).await;
     api.call("DELETE cars/dear/offer").await;
+    api.refuses("PUT cars/refused", json!({ "seats": 99 }), 422, "99").await;
     assert_eq!(fleet.terminate(), Some(0));
-    let cars = place.home("fleet").join("cars");
-    let journal = fs::read(cars.join("damaged/hailmesh.db")).unwrap();
-    fs::write(cars.join("damaged/hailmesh.db"), "no journal").unwrap();
-    fs::rename(cars.join("gone"), place.path("gone")).unwrap();
+    let mut journal = journal(&place).await;
+    let cars = "SELECT car FROM documents UNION SELECT car FROM keys WHERE car <> '-' ORDER BY car";
+    let cars: Vec<String> = sqlx::query_scalar(cars).fetch_all(&mut journal).await.unwrap();
+    assert_eq!(cars, ["damaged", "dear", "usual"]);
+    let damage = "UPDATE documents SET bytes = CAST('!' || bytes AS BLOB) WHERE car = 'damaged' AND name = 'offer.json'";
+    sqlx::query(damage).execute(&mut journal).await.unwrap();
+    journal.close().await.unwrap();
+    fs::create_dir_all(place.home("fleet").join("cars/usual-backup")).unwrap();
 
-    let (_fleet, api) = start(&place, &["--tariff", &super::TARIFF.replace("2.50,km=1.20", "3.00,km=1.40")]);
+    let (fleet, api) = start(&place, &["--tariff", &TARIFF.replace("2.50,km=1.20", "3.00,km=1.40")]);
     api.locate(&["usual", "dear"]).await;
     let list = api.call("GET cars").await;
-    let [damaged, dear, gone, usual] = items(&list) else { panic!("{list}") };
-    assert_eq!(
-        [damaged, dear, gone, usual].map(|car| word(&car["state"])),
-        ["failed", "offline", "failed", "free"]
-    );
-    let prices =
-        |car: &Value| ["base", "per_km"].map(|price| car["offer"]["tariff"][price].as_u64().unwrap());
-    assert_eq!([prices(usual), prices(dear)], [[300, 140], [900, 140]]);
-    assert!(
-        word(&damaged["problem"]).contains("damaged") && word(&gone["problem"]).contains("missing"),
-        "{list}"
-    );
+    let [damaged, dear, usual] = items(&list) else { panic!("{list}") };
+    assert_eq!([damaged, dear, usual].map(|car| word(&car["state"])), ["failed", "offline", "free"]);
+    let prices = |car: &Value| {
+        ["base", "per_km", "surge"].map(|price| car["offer"]["tariff"][price].as_u64().unwrap())
+    };
+    assert_eq!([prices(usual), prices(dear)], [[300, 140, 1000], [900, 140, 1000]]);
+    assert!(word(&damaged["problem"]).contains("offer.json") && damaged["open_rides"].is_null(), "{list}");
     api.refuses("GET cars/damaged/rides", json!({}), 503, "car damaged does not run").await;
     api.refuses("GET statement", json!({}), 409, "without=damaged").await;
-    api.call("GET statement?without=damaged,gone").await;
+    api.call("GET statement?without=damaged").await;
     let (checks, _) = texts(&place.run(&["--home", &text(&place.home("fleet")), "doctor", "--no-mdns"]));
-    assert!(checks.contains("car gone"), "{checks}");
+    assert!(checks.contains("car damaged"), "{checks}");
+    assert_eq!(fleet.terminate(), Some(0));
 
-    fs::write(cars.join("damaged/hailmesh.db"), journal).unwrap();
-    assert_eq!(api.call("PUT cars/damaged").await["offer"]["vehicle"]["plate"], "HM damaged");
+    let repair =
+        "UPDATE documents SET bytes = substr(bytes, 2) WHERE car = 'damaged' AND name = 'offer.json'";
+    let mut journal = self::journal(&place).await;
+    sqlx::query(repair).execute(&mut journal).await.unwrap();
+    journal.close().await.unwrap();
+    let (_fleet, api) = start(&place, &[]);
+    assert_eq!(api.call("GET cars/damaged").await["offer"]["vehicle"]["plate"], "HM damaged");
 }
 
 #[tokio::test]
-async fn a_fleet_notices_a_copy_or_a_loss_of_its_journals_and_moves_as_a_whole() {
+async fn a_fleet_notices_a_copy_or_a_loss_of_its_journal_and_moves_as_a_whole() {
     let place = Place::of_new_user("fleet-copy");
     let (fleet, api) = start(&place, &LONG_FIXES);
     let (_hotel, hotel) = start_hotel(&place, &api).await;
@@ -162,6 +187,6 @@ async fn a_fleet_notices_a_copy_or_a_loss_of_its_journals_and_moves_as_a_whole()
     assert!(place.refused(1, &["fleet", "--no-mdns"]).contains("is missing"));
     place.json(0, &["store", "forget", "--role", "fleet"]);
     let (_fleet, api) = start(&place, &[]);
-    assert_eq!(whole_feed(&api, &["a"]).await["items"], feed["items"]);
-    assert_eq!(items(&api.call("GET statement").await).len(), 1);
+    assert_eq!(api.call(&go_on).await["has_gap"], true);
+    assert_eq!(api.call("GET cars").await["items"], json!([]));
 }

@@ -5,4 +5,5 @@
 
 mod faults;
 mod matching;
+mod orders;
 mod people;

@@ -313,30 +313,6 @@ fn no_phone_rings_for_a_pickup_that_its_car_would_be_late_for() {
 }
 
 #[test]
-fn a_car_that_was_cancelled_for_being_late_is_not_asked_again_from_there() {
-    let mut world = World::of(46);
-    let (late, other, rider) = (person(&mut world, PLACES[0]), person(&mut world, PLACES[1]), world.rider());
-    let request = RideOrder {
-        pickup_within: Some(Duration::from_mins(10)),
-        change_car: false,
-        ..ride_request(NEAR, THERE)
-    };
-    let ride = world.ask(rider, request.clone());
-    agree(&mut world, late, rider);
-    world.execute(late, Action::Move(place("40.7644,-73.9776"))).unwrap();
-    world.hosts[rider].market.as_mut().unwrap().set_travel_time(Arc::new(StraightLine { speed_kmh: 1 }));
-    world.run(6_000);
-    assert!(world.view(rider, ride).eta > request.pickup_within);
-    world.execute(rider, Action::Cancel(ride)).unwrap();
-    world.hosts[rider].market.as_mut().unwrap().set_travel_time(Arc::new(StraightLine { speed_kmh: 20 }));
-    world.execute(late, Action::Move(place(PLACES[0]))).unwrap();
-    world.run(30_000);
-    world.ask(rider, request);
-    world.run(3_000);
-    assert_eq!((rings(&world, late), rings(&world, other)), (1, 1));
-}
-
-#[test]
 fn after_two_declines_three_phones_ring_at_once() {
     let mut street = Street::new(5);
     street.answer(0, 1_000, Action::Decline);

@@ -193,7 +193,11 @@ fn a_refused_rider_learns_at_once_until_when_and_is_served_from_then_on() {
 #[test]
 fn a_rider_whose_driver_is_revoked_is_warned_and_leaves_for_free() {
     let mut world = World::of(1105);
-    let (driver, office) = (world.member(HERE), world.join_coop(None));
+    let (driver, office) = (world.join_coop(Some(hailmesh_market::Role::Driver)), world.join_coop(None));
+    let mut car = profile();
+    with_early_fee(&mut car);
+    world.enrol(driver);
+    world.go_online_at(driver, HERE, car);
     let rider = world.coop_rider();
     let ride = world.book(rider);
     world.run(125_000);

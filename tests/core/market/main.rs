@@ -27,6 +27,7 @@ mod first_choice;
 mod ghosts;
 mod handshake;
 mod heading;
+mod heartbeat;
 mod history;
 mod late_cars;
 mod lateness;

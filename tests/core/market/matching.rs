@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use hailmesh_market::matching::{Spot, StraightLine, TravelTime};
-use hailmesh_market::{Action, Config, RideId, RideOrder, Role};
+use hailmesh_market::{Action, Config, NetworkPath, RideId, RideOrder, Role};
 use hailmesh_types::{Class, Duration, GeoPoint, PublicKey, Resolution};
 use hailmesh_wire::{Kind, RideState, Subject, Topic};
 use rand::{RngExt, SeedableRng};
@@ -272,6 +272,19 @@ fn a_busy_driver_listens_again_before_its_ride_ends() {
 }
 
 #[test]
+fn behind_a_relay_a_busy_driver_stops_listening_also_in_a_small_town() {
+    for has_relay in [true, false] {
+        let mut world = World::of(152);
+        let (driver, rider) = (world.driver(HERE), world.rider());
+        let path = NetworkPath::new(Duration::from_millis(40), has_relay);
+        world.hosts[driver].market.as_mut().unwrap().set_path(path);
+        world.run(1_000);
+        world.request(rider, NEAR, &off(-1_000.0, -1_500.0));
+        assert_eq!(world.run_until(20_000, |world| topics(world, driver) == 1), has_relay);
+    }
+}
+
+#[test]
 fn a_ride_that_ends_early_finds_the_driver_listening() {
     let mut world = World::of(151);
     let (driver, rider, ride) = firm_pair_in_a_crowd(&mut world);
@@ -379,7 +392,7 @@ fn in_a_small_network_every_node_listens() {
 }
 
 #[test]
-fn a_rider_that_has_waited_for_minutes_comes_before_a_somewhat_nearer_one() {
+fn a_somewhat_nearer_rider_comes_before_one_that_has_waited_for_minutes() {
     let mut world = World::of(341);
     let join = |world: &mut World, from: &str| {
         let rider = world.rider();
@@ -388,16 +401,18 @@ fn a_rider_that_has_waited_for_minutes_comes_before_a_somewhat_nearer_one() {
             world.ask(rider, RideOrder { patience: Duration::from_mins(15), ..ride_request(from, THERE) }),
         )
     };
-    let early = join(&mut world, &off(1_500.0, 0.0));
+    join(&mut world, &off(1_500.0, 0.0));
     world.run(400_000);
     // Riders who know of others wait for their turn.
+    let mut nearer = Vec::new();
     for _ in 0..4 {
         join(&mut world, &off(1_500.0, 0.0));
-        join(&mut world, &off(-1_000.0, 0.0));
+        nearer.push(join(&mut world, &off(-1_000.0, 0.0)));
     }
     world.run(15_000);
     world.driver(HERE);
-    assert!(world.run_until(60_000, |world| is_taken(world, early)), "{}", world.transcript());
+    let has_car = |world: &World| nearer.iter().any(|rider| is_taken(world, *rider));
+    assert!(world.run_until(60_000, has_car), "{}", world.transcript());
 }
 
 #[test]

@@ -5,8 +5,9 @@ use std::sync::Arc;
 use hailmesh_market::matching::{Spot, StraightLine, TravelTime};
 use hailmesh_market::{Action, DriverProfile, RideOrder, Role};
 use hailmesh_types::{Amount, Duration, Text};
-use hailmesh_wire::RideState;
+use hailmesh_wire::{AcceptMode, RideState};
 
+use crate::deciding::{agree, shown};
 use crate::scenarios::{HERE, NEAR, THERE, finish, firm_pair, receipt};
 use crate::start_cells::north;
 use crate::world::*;
@@ -85,6 +86,61 @@ fn no_moment_of_a_nearer_car_makes_the_rider_owe_a_fee() {
     assert!(changed.contains(&true) && changed.contains(&false), "the last free moment is among them");
 }
 
+/// A rider at `north(0.0)` whose car has set out from so far north. Returns the car and the rider.
+fn awaiting(world: &mut World, north_m: f64, mode: AcceptMode) -> (Name, Name) {
+    let car = world.driver_with(&north(north_m), |_| {}, |car| car.accept_mode = mode);
+    let rider = world.rider();
+    world.run(2_000);
+    world.ask(rider, RideOrder { patience: Duration::from_mins(15), ..ride_request(&north(0.0), THERE) });
+    if mode == AcceptMode::Ask {
+        assert!(world.run_until(60_000, |world| shown(world, car).is_some()));
+        agree(world, car, rider);
+    }
+    assert!(world.run_until(60_000, |world| is_under_way(world, car)), "{}", world.transcript());
+    (car, rider)
+}
+
+#[test]
+fn a_rider_changes_as_often_as_it_gains_and_always_sees_the_present_plate_and_code() {
+    let mut world = World::of(12);
+    let (_, rider) = awaiting(&mut world, 2_400.0, AcceptMode::Auto);
+    for (plate, north_m) in [("B 2", 1_800.0), ("C 3", 1_200.0), ("D 4", 700.0), ("E 5", 100.0)] {
+        let car =
+            world.driver_with(&north(north_m), |_| {}, |car| car.vehicle.plate = Text::new(plate).unwrap());
+        assert!(world.run_until(60_000, |world| is_under_way(world, car)), "{plate}: {}", world.transcript());
+        world.run(2_000);
+        assert_eq!(world.last_ride(rider).unwrap().vehicle.unwrap().0.plate.as_str(), plate);
+    }
+    let (last, ride) = (world.hosts.len() - 1, world.last_ride(rider).unwrap().ride);
+    finish(&mut world, last, rider, ride);
+}
+
+#[test]
+fn a_car_that_comes_within_a_minute_is_kept() {
+    for (north_m, is_kept) in [(200.0, true), (400.0, false)] {
+        let mut world = World::of(13);
+        let (first, _) = awaiting(&mut world, north_m, AcceptMode::Auto);
+        world.driver(&north(0.0));
+        world.run(30_000);
+        assert_eq!(is_under_way(&world, first), is_kept, "{north_m} m");
+    }
+}
+
+#[test]
+fn a_driver_who_has_accepted_by_hand_is_not_left_for_a_small_gain_after_minutes() {
+    for (mode, is_kept) in [(AcceptMode::Ask, true), (AcceptMode::Auto, false)] {
+        let mut world = World::of(14);
+        let (first, _) = awaiting(&mut world, 1_900.0, mode);
+        for north_m in (1_410..1_900).rev().step_by(40) {
+            world.execute(first, Action::Move(place(&north(f64::from(north_m))))).unwrap();
+            world.run(10_000);
+        }
+        world.driver(&north(-900.0));
+        world.run(20_000);
+        assert_eq!(is_under_way(&world, first), is_kept, "{mode:?}");
+    }
+}
+
 /// A car whose every drive takes five minutes.
 pub(crate) struct Slow;
 
@@ -160,6 +216,18 @@ fn the_first_car_comes_back_each_time_that_a_cheaper_nearer_one_cancels() {
         world.execute(rider, Action::Cancel(world.last_ride(rider).unwrap().ride)).unwrap();
         world.run(150_000);
     }
+}
+
+#[test]
+fn the_first_car_comes_back_before_a_second_false_one_is_tried() {
+    let mut world = World::of(15);
+    let honest = world.driver(&north(1_500.0));
+    let rider = world.rider();
+    let nearer = change_to_false_car(&mut world, honest, rider);
+    world.driver_with(&north(120.0), |_| {}, |car| car.tariff.base -= 50);
+    world.run(5_000);
+    world.execute(nearer, Action::Cancel(world.last_ride(nearer).unwrap().ride)).unwrap();
+    assert!(world.run_until(10_000, |world| is_under_way(world, honest)), "{}", world.transcript());
 }
 
 #[test]

@@ -181,6 +181,6 @@ fn a_near_car_that_has_not_learned_the_pace_replaces_a_far_one_that_has() {
     agree(&mut world, far, rider);
     let near = starting(&mut world, &north(1_000.0));
     give(&mut world, near, SLOW_GUESS);
-    world.run(10_000);
-    assert_eq!(rings(&world, near), 1, "{}", world.transcript());
+    // A sure car is left only for one that has shown its proof of work, which comes with its second offer.
+    assert!(world.run_until(15_000, |world| rings(world, near) == 1), "{}", world.transcript());
 }

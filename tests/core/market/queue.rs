@@ -98,8 +98,8 @@ pub(crate) fn after_an_unanswered_request_the_next_one_leaves_time_to_decide() {
 }
 
 #[test]
-fn a_long_wait_outweighs_a_somewhat_shorter_drive() {
-    for (waited_ms, first) in [(0, 1), (400_000, 2)] {
+fn the_nearer_rider_comes_first_however_long_another_has_waited() {
+    for waited_ms in [0, 400_000] {
         let mut world = World::of(46);
         rider(&mut world, 900.0, 2);
         world.run(waited_ms);
@@ -110,7 +110,7 @@ fn a_long_wait_outweighs_a_somewhat_shorter_drive() {
         world.run(5_000);
         assert_eq!(party(&world, driver), Some(4));
         decline(&mut world, driver);
-        assert_eq!(party(&world, driver), Some(first), "after {waited_ms} ms");
+        assert_eq!(party(&world, driver), Some(1), "after {waited_ms} ms");
     }
 }
 
@@ -141,40 +141,6 @@ fn a_rider_without_competition_tells_no_more_than_the_cell_of_its_pickup() {
     world.execute(driver, Action::Accept(shown(&world, driver).unwrap())).unwrap();
     world.run(1_000);
     assert_eq!(world.statements::<Request>(alone, Whose::Own)[0].body().ext.get(0x0052), None);
-}
-
-#[test]
-fn a_rider_who_asks_again_within_a_minute_keeps_its_wait() {
-    for (pause_ms, first) in [(30_000, 2), (90_000, 1)] {
-        let mut world = World::of(46);
-        let patient = rider(&mut world, 900.0, 2);
-        world.run(400_000);
-        world.execute(patient, Action::Cancel(world.last_ride(patient).unwrap().ride)).unwrap();
-        world.run(pause_ms);
-        ask(&mut world, patient, 900.0, 2);
-        rider(&mut world, 600.0, 1);
-        rider(&mut world, 0.0, 4);
-        world.run(20_000);
-        let driver = person(&mut world, HERE);
-        world.run(5_000);
-        decline(&mut world, driver);
-        assert_eq!(party(&world, driver), Some(first), "after {pause_ms} ms");
-    }
-}
-
-#[test]
-fn a_long_wait_outweighs_a_new_rider_beside_the_car() {
-    let mut world = World::of(46);
-    rider(&mut world, 200.0, 2);
-    world.run(500_000);
-    let driver = person(&mut world, &off(20_000.0, 0.0));
-    rider(&mut world, 20_000.0, 4);
-    assert!(world.run_until(5_000, |world| party(world, driver) == Some(4)));
-    rider(&mut world, 0.0, 1);
-    world.execute(driver, Action::Move(place(HERE))).unwrap();
-    world.run(7_000);
-    decline(&mut world, driver);
-    assert_eq!(party(&world, driver), Some(2));
 }
 
 /// The weighted drive that a rider tells among so many others after a wait of 75 s, milliseconds.

@@ -37,7 +37,7 @@ impl Pair {
 
     pub(crate) fn of(seed: u64, configure: impl Fn(&mut Config), change: impl Fn(&mut RideOrder)) -> Self {
         let mut world = World::of(seed);
-        let driver = world.driver_with(HERE, &configure, |_| {});
+        let driver = world.driver_with(HERE, &configure, with_early_fee);
         let mut config = Config::default();
         configure(&mut config);
         let rider = world.join(Some(hailmesh_market::Role::Rider), config);

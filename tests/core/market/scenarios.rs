@@ -213,8 +213,7 @@ fn either_side_cancels() {
 
 #[test]
 fn cancelling_late_costs_what_the_tariff_says() {
-    let mut world = World::of(8);
-    let (driver, rider, ride) = firm_pair(&mut world);
+    let crate::ride::Pair { mut world, driver, rider, ride, .. } = crate::ride::Pair::new(8, |_| {});
     world.run(125_000);
     assert!(world.view(rider, ride).late_at.is_some() && world.last_ride(driver).unwrap().late_at.is_none());
     assert_eq!(world.view(rider, ride).cancel_fee.map(Amount::minor), Some(300));

@@ -286,7 +286,7 @@ fn on_board_one_status_exchange_serves_both_sides_until_the_driver_falls_silent(
     let sent = |world: &World| world.times_sent(rider, hailmesh_wire::Kind::Status);
     let before = sent(&world);
     world.run(100_000);
-    assert_eq!(sent(&world) - before, 10, "only answers");
+    assert_eq!(sent(&world) - before, 5, "only answers");
     world.network.cut.insert((driver, rider));
-    assert!(world.run_until(16_000, |world| sent(world) - before > 10), "the rider asks");
+    assert!(world.run_until(26_000, |world| sent(world) - before > 5), "the rider asks");
 }

@@ -58,9 +58,9 @@ fn a_car_that_proves_far_within_its_cell_makes_the_rider_ask_a_nearer_one_at_onc
     let mut world = World::of(46);
     let (far, near) = (hidden(&mut world, &north(-400.0)), person(&mut world, &north(300.0)));
     let rider = world.rider();
-    world.execute(rider, Action::Move(place(&north(50.0)))).unwrap();
+    world.execute(rider, Action::Move(place(&north(150.0)))).unwrap();
     world.run(30_000);
-    world.request(rider, &north(50.0), THERE);
+    world.request(rider, &north(150.0), THERE);
     agree(&mut world, far, rider);
     assert!(world.run_until(2_000, |world| shown(world, near).is_some()));
     assert_eq!(world.last_state(rider), Some(RideState::EnRoute));

@@ -29,6 +29,11 @@ pub(crate) fn profile() -> DriverProfile {
     hailmesh_sim::cluster::people::profile(AcceptMode::Auto)
 }
 
+/// Cancelling costs after two minutes, which is before a car that stands counts as stalled.
+pub(crate) fn with_early_fee(car: &mut DriverProfile) {
+    car.tariff.cancel_free = hailmesh_types::Duration::from_mins(2);
+}
+
 pub(crate) trait Shorthand {
     /// A world with real signatures, in which a message takes 5 to 20 ms.
     fn of(seed: u64) -> Self;

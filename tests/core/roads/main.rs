@@ -328,6 +328,20 @@ fn a_car_is_timed_by_its_own_roads_whatever_is_cached() {
 }
 
 #[test]
+fn a_drive_is_beyond_a_time_only_if_its_estimate_is_longer() {
+    let roads = Arc::new(roads(town(0, &[])));
+    let fresh = || ByRoad::new(Arc::clone(&roads), StraightLine { speed_kmh: 200 });
+    let cell = |east, north| Spot::Cell(Cell::at(at(east, north), Resolution::DRIVER));
+    let pickup = Spot::Point(at(3.5, 0.0));
+    for car in [cell(0.5, 0.0), cell(2.5, 0.0), cell(1.0, 1.0), cell(9.0, 9.0)] {
+        let (drive, times) = (fresh().drive(car, pickup), fresh());
+        assert!(times.is_beyond(Class::STANDARD, car, pickup, Duration::from_secs(1)));
+        assert!(!times.is_beyond(Class::STANDARD, car, pickup, drive));
+        assert_eq!(times.drive(car, pickup), drive, "after a search that ended early");
+    }
+}
+
+#[test]
 fn a_car_on_a_motorway_is_timed_from_there_to_a_cell_as_to_a_point() {
     let roads = Arc::new(roads(town(1020, &[("highway", "motorway")])));
     let times = ByRoad::new(roads, StraightLine { speed_kmh: 20 });

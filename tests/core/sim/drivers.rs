@@ -228,7 +228,7 @@ fn cars_drive_no_farther_to_pickups_than_a_dispatchers_and_hidden_ones_by_less_t
         println!("{} rides: {} m and {} m", nodes.rides.len(), nodes.empty_m, dispatcher.empty_m);
         assert!(nodes.empty_m <= dispatcher.empty_m + margin_m);
     }
-    assert!(!Settings::default().has_real_node_settings());
+    assert!(Settings::default().has_real_node_settings());
 }
 
 #[test]

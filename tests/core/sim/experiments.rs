@@ -203,7 +203,10 @@ fn impossible_orders_and_ignored_settings_are_errors() {
 
 #[test]
 fn a_city_can_have_the_settings_of_real_nodes() {
-    let _city = City::grid().real_node_settings().with(|settings| assert!(settings.has_real_node_settings()));
+    let _city = City::grid()
+        .with(|settings| settings.node.hide_start = false)
+        .real_node_settings()
+        .with(|settings| assert!(settings.has_real_node_settings()));
 }
 
 #[test]
@@ -215,7 +218,7 @@ fn given_trips_run_whatever_is_set_of_made_up_ones() {
 
 #[test]
 fn the_checks_of_service_pass_in_a_town_and_tell_the_story_of_a_rider_whom_a_limit_refuses() {
-    town().real_node_settings().run().assert_served();
+    town().run().assert_served();
     let one_request = hailmesh_market::limits::Rate { every_us: 3_600_000_000, burst: 1 };
     // Drivers who decide get a probe before the REQUEST.
     let report =

@@ -11,7 +11,8 @@ use std::io::Write as _;
 
 use hailmesh_market::seeded_bug::ServiceBug;
 use hailmesh_sim::city::{
-    Failure, Losses, Run, SeededBug, Tally, TownTally, Trial, Violation, measure_towns, trials,
+    Failure, Losses, Run, SeededBug, Tally, TownTally, Trial, Violation, measure_fleet_towns, measure_towns,
+    trials,
 };
 
 /// Seeds of a full run.
@@ -90,6 +91,17 @@ fn random_towns_keep_every_promise_and_few_riders_lose_minutes() {
     let (losses, limits) = (towns.losses(), losses_max(count));
     assert!(passes_the_gate(&towns), "{}; {losses}; the limits are {limits:?}", towns.tally.failure_rate());
     assert!(towns.tally.rides > 5 * count && losses.orders >= towns.tally.rides, "{towns}");
+}
+
+#[test]
+fn handovers_in_random_towns_break_no_promise() {
+    // Fewer towns have no breakdown with a free car to step in.
+    let towns = measure_fleet_towns(0..TOWN_SEEDS / 4, THREADS).expect("sound settings");
+    for failure in &towns.tally.failures {
+        assert!(!failure.breaks_promise(), "{failure}");
+    }
+    let [after_breakdowns, to_nearer_cars] = towns.losses().handovers;
+    assert!(after_breakdowns > 0 && to_nearer_cars > 0, "{after_breakdowns} and {to_nearer_cars}");
 }
 
 #[test]

@@ -110,8 +110,13 @@ pub(crate) struct Ride {
     pub(crate) openings: Vec<(Purpose, Opening)>,
 }
 
+/// The published vectors contain this tariff, so it does not follow the default.
+pub(crate) fn plain_tariff() -> Tariff {
+    Tariff { cancel_free: Duration::from_mins(2), ..Tariff::default() }
+}
+
 pub(crate) fn tariff() -> Tariff {
-    Tariff { surge: 1_200, ..Tariff::default() }
+    Tariff { surge: 1_200, ..plain_tariff() }
 }
 
 pub(crate) fn openings() -> [Opening; 3] {

@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 use crate::evidence::{guilty, raw};
 use crate::ride::{
     DRIVER, DRIVER_IDENTITY, ISSUER, Plan, RIDER, Ride, SECRET, STRANGER, amount, at, cell, dispute, network,
-    network_name, openings, public, rating, release, sign, tariff, void,
+    network_name, openings, plain_tariff, public, rating, release, sign, tariff, void,
 };
 use crate::samples::samples;
 
@@ -171,7 +171,7 @@ fn tariffs() -> Vec<Tariff> {
         wait_free: Duration::ZERO,
         cancel_fee: 0,
         no_show_fee: 0,
-        ..Tariff::default()
+        ..plain_tariff()
     };
     let dear = Tariff {
         currency: "JPY".parse().unwrap(),
@@ -181,7 +181,7 @@ fn tariffs() -> Vec<Tariff> {
         minimum: 4_000_000_000,
         wait_per_min: 800_000_000,
         surge: 5_000,
-        ..Tariff::default()
+        ..plain_tariff()
     };
     let odd = Tariff {
         base: 1,
@@ -194,7 +194,7 @@ fn tariffs() -> Vec<Tariff> {
         surge: 1_499,
         ..tariff()
     };
-    let tariffs = vec![Tariff::default(), tariff(), free, dear, odd];
+    let tariffs = vec![plain_tariff(), tariff(), free, dear, odd];
     assert!(tariffs.iter().all(|tariff| tariff.check().is_ok()));
     tariffs
 }

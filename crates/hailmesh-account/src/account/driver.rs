@@ -2,6 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
+use hailmesh_node::NodeEvent;
 use hailmesh_node::market::coop::{ClassPrices, Ineligibility};
 use hailmesh_node::market::{Action, DriverProfile, NoteCommand, Role, SideState};
 use hailmesh_pay::PayeeError;
@@ -12,8 +13,10 @@ use serde::{Deserialize, Serialize};
 use super::Account;
 use crate::error::{AccountRefusal, Error};
 use crate::period_zone::PeriodZone;
+use crate::user::details::UserDetails;
 use crate::user::driver_card::PayeeCard;
 use crate::user::online_time::{OnlinePeriod, SAMPLE_INTERVAL};
+use crate::user::saved_offer::SavedOffer;
 
 /// What `start.json` holds: how a driver shows the place where a shift begins (P14.9).
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -63,6 +66,8 @@ impl Account {
     /// # Errors
     /// When it is not stored.
     pub fn choose_prices(&self, offer: DriverProfile) -> Result<(), Error> {
+        self.claim_plate(&offer)?;
+        self.free_plate(self.chosen_offer().as_ref(), Some(&offer));
         *self.0.offer.lock() = Some(offer.clone());
         self.0.lacks_prices.store(false, Ordering::SeqCst);
         self.save_offer(offer)
@@ -99,10 +104,37 @@ impl Account {
     /// # Errors
     /// When it lacks prices, the co-op's riders would not take it, the node refuses it, or it is not stored.
     pub async fn change_offer(&self, offer: DriverProfile, go_online: bool) -> Result<(), Error> {
+        let before = self.chosen_offer();
+        self.claim_plate(&offer)?;
+        let changed = self.replace_offer(offer.clone(), go_online).await;
+        for unused in [before, Some(offer)] {
+            self.free_plate(unused.as_ref(), self.chosen_offer().as_ref());
+        }
+        changed
+    }
+
+    /// The offer of the settings alone, and whether that has only example prices.
+    #[must_use]
+    pub fn usual_offer(&self) -> Option<(DriverProfile, bool)> {
+        self.0.usual_offer.clone()
+    }
+
+    /// Another vehicle has taken the name of a fleet's car. It inherits neither a payee nor values of its own.
+    ///
+    /// # Errors
+    /// When that is not stored.
+    pub async fn forget_vehicle(&self) -> Result<(), Error> {
+        self.0.saved_offer.iter().for_each(SavedOffer::forget_own);
+        self.set_details(UserDetails::default())?;
+        self.set_card(&PayeeCard::default()).await?;
+        self.chosen_offer().map_or(Ok(()), |offer| self.save_offer(offer))
+    }
+
+    async fn replace_offer(&self, offer: DriverProfile, go_online: bool) -> Result<(), Error> {
         if go_online && self.lacks_prices() {
             return Err(Error::WrongState(AccountRefusal::PricesMissing.into()));
         }
-        let snapshot = self.node().status().await?.snapshot;
+        let snapshot = self.node().car_status().await?.snapshot;
         let is_offline = snapshot.role == Some(Role::Driver) && snapshot.state == SideState::Offline;
         if let Some(coop) = self.coop() {
             coop.check_offer(&capped(&offer))?;
@@ -273,19 +305,32 @@ impl Account {
     }
 
     pub(super) async fn count_online_time(self) {
-        while let Ok(is_online) = self.is_online().await {
+        loop {
+            let mut events = self.node().updates(None);
+            let Ok(status) = self.node().car_status().await else { return };
+            let is_paused = status.snapshot.state == SideState::Free && !status.is_positioned;
+            let is_online = status.snapshot.state != SideState::Offline && !is_paused;
             self.note_shift_starts().await;
             // In a simulated city, the node's clock is not the machine's.
             if is_online && let Ok(now) = self.node().now().await {
                 self.0.online_time.note(now.as_millis());
             }
-            if !self.is_open_after(SAMPLE_INTERVAL).await {
+            let next_sample = async {
+                if is_online {
+                    return sleep(SAMPLE_INTERVAL).await;
+                }
+                // A driver who goes online publishes an offer.
+                while let Some(NodeEvent::PeerUp { .. } | NodeEvent::PeerDown { .. }) =
+                    events.next().await.map(|it| it.event)
+                {}
+            };
+            if self.closing().run_until_cancelled(next_sample).await.is_none() {
                 return;
             }
         }
     }
 
     pub(super) async fn is_online(&self) -> Result<bool, Error> {
-        Ok(self.node().status().await?.snapshot.state != SideState::Offline)
+        Ok(self.node().car_status().await?.snapshot.state != SideState::Offline)
     }
 }

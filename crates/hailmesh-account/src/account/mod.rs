@@ -1,10 +1,11 @@
 //! A running account: its documents, and the tasks that give them to the node.
 //!
 //! * `driver`: the offer, the card and the time online; `heading`: its goal; `rider`: favourite and blocked drivers.
-//! * `position`: for how long a fix counts in a fleet.
+//! * `position`: which fixes count in a fleet; `fleet_rules`: what its cars share.
 //! * `sync`: the exchange with the co-op, and revocations.
 
 mod driver;
+mod fleet_rules;
 mod heading;
 mod position;
 mod preferences;
@@ -12,14 +13,13 @@ mod rider;
 mod sync;
 
 use std::fmt;
-use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, OnceLock};
 
 use hailmesh_coop::Profile;
 use hailmesh_node::NodeHandle;
 use hailmesh_node::market::coop::OwnPeriods;
 use hailmesh_node::market::{DriverProfile, Role};
-use hailmesh_rt::time::{Duration, sleep};
 use hailmesh_types::{CashStep, Class, Currency};
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
@@ -41,12 +41,10 @@ use crate::user::saved_offer::SavedOffer;
 use crate::user::shift::Shift;
 
 pub(crate) use self::driver::ShiftStart;
+pub use self::fleet_rules::{FleetRules, plate_key};
 pub(crate) use self::heading::HeadingFile;
 pub use self::position::LastFix;
 pub(crate) use self::preferences::SavedPreferences;
-
-/// How often an idle node looks for a new map.
-const MAP_POLL_INTERVAL: Duration = Duration::from_secs(10);
 
 /// The account of a node's user; cloning shares it.
 #[derive(Clone)]
@@ -57,6 +55,10 @@ struct Shared {
     storage: Option<Arc<dyn Storage>>,
     details: SavedDetails,
     offer: Mutex<Option<DriverProfile>>,
+    usual_offer: Option<(DriverProfile, bool)>,
+    /// The name of a fleet's car, and what it shares with the others.
+    fleet: OnceLock<(Arc<str>, Arc<FleetRules>)>,
+    changing_books: tokio::sync::Mutex<()>,
     lacks_prices: AtomicBool,
     time_zone: Option<String>,
     saved_offer: Option<SavedOffer>,
@@ -90,6 +92,7 @@ impl Account {
         let AccountSetup {
             storage,
             offer,
+            usual_offer,
             lacks_prices,
             time_zone,
             saved_offer,
@@ -123,6 +126,9 @@ impl Account {
             sites,
             orders: Orders::open(node.clone(), storage.clone(), closing.clone()),
             offer: Mutex::new(offer),
+            usual_offer,
+            fleet: OnceLock::new(),
+            changing_books: tokio::sync::Mutex::default(),
             lacks_prices: AtomicBool::new(lacks_prices),
             time_zone,
             heading: heading::HeadingStore::default(),
@@ -154,10 +160,15 @@ impl Account {
             hailmesh_rt::spawn(async move {
                 // No order may go on without its rider's choice.
                 account.restore_preferences().await;
-                account.follow_orders().await;
+                // A fleet writes the feed of its cars.
+                if !account.node().is_car() {
+                    Box::pin(account.follow_orders()).await;
+                }
             });
         }
-        hailmesh_rt::spawn(account.clone().follow_coop());
+        if account.coop().is_some() {
+            hailmesh_rt::spawn(account.clone().follow_coop());
+        }
         hailmesh_rt::spawn(account.clone().watch_revocations());
         hailmesh_rt::spawn(account.clone().watch_map());
         account
@@ -179,6 +190,11 @@ impl Account {
     #[must_use]
     pub fn document(&self, name: &str) -> Document {
         Document::new(self.0.storage.clone(), name)
+    }
+
+    /// Held from the reading of the shifts or the late entries until their change is stored.
+    pub(crate) fn changing_books(&self) -> &tokio::sync::Mutex<()> {
+        &self.0.changing_books
     }
 
     /// The orders and the feed, once the node has gone on with the searches of its last run.
@@ -260,15 +276,13 @@ impl Account {
 
     /// Gives the node each new map.
     async fn watch_map(self) {
+        // A fleet tells its cars of a new one.
+        let watch = (!self.node().is_car()).then(|| self.map().watch());
         self.map().open().await;
-        while self.is_open_after(MAP_POLL_INTERVAL).await {
+        let Some(mut watch) = watch else { return };
+        while self.closing().run_until_cancelled(watch.changed()).await.is_some() {
             self.map().open().await;
         }
-    }
-
-    /// Waits for this time. Returns false as soon as the account closes.
-    async fn is_open_after(&self, delay: Duration) -> bool {
-        self.closing().run_until_cancelled(sleep(delay)).await.is_some()
     }
 }
 

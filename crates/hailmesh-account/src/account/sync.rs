@@ -3,7 +3,7 @@
 use hailmesh_coop::{Base64, NEWS_PATH, News};
 use hailmesh_node::market::Action;
 use hailmesh_node::market::coop::{CoopCommand, Ineligibility};
-use hailmesh_rt::time::{Duration, Instant, timeout};
+use hailmesh_rt::time::{Duration, Instant, sleep, timeout};
 use tokio::sync::{Mutex, Notify, OnceCell};
 
 use super::Account;
@@ -18,8 +18,6 @@ const SYNC_INTERVAL: Duration = Duration::from_mins(5);
 const RETRY_DELAY_MIN: Duration = Duration::from_secs(2);
 const APPLICATION_POLL_INTERVAL_MAX: Duration = Duration::from_secs(15);
 const RETRY_DELAY_MAX: Duration = Duration::from_mins(1);
-/// How often the node is asked for new revocations.
-const REVOCATION_POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// How long a user waits for a sync, which goes on without the user.
 const REFRESH_TIMEOUT: Duration = Duration::from_secs(8);
 /// Least time between two syncs for an unknown issuer, which any stranger can name (P27.7).
@@ -76,8 +74,7 @@ impl Account {
         self.restore_coop().await;
         let (mut was_revoked, mut asked_about, mut next_question) = (false, None, Instant::now());
         while let Some(view) = self.node().coop_view().await.ok().filter(|view| !view.issuers.is_empty()) {
-            // While the journal fails, the next poll tries again.
-            let _ = self.store_revocations().await;
+            let is_stored = self.store_revocations().await.is_ok();
             let is_revoked = view.flaw == Some(Ineligibility::Revoked);
             let is_issuer_new = view.unknown_issuer != asked_about && Instant::now() >= next_question;
             if is_issuer_new {
@@ -86,10 +83,18 @@ impl Account {
             }
             if let Some(coop) = self.coop().filter(|_| is_issuer_new || is_revoked && !was_revoked) {
                 // The office knows why, or has a new credential for another vehicle or from another issuer.
-                self.sync_now(coop).await;
+                Box::pin(self.sync_now(coop)).await;
             }
             was_revoked = is_revoked;
-            if !self.is_open_after(REVOCATION_POLL_INTERVAL).await {
+            let is_done = is_stored && view.unknown_issuer == asked_about;
+            let change = async {
+                if is_done {
+                    self.node().coop_changed().await;
+                } else {
+                    sleep(RETRY_DELAY_MIN).await;
+                }
+            };
+            if self.closing().run_until_cancelled(change).await.is_none() {
                 return;
             }
         }
@@ -121,7 +126,7 @@ impl Account {
         let Some(coop) = self.coop() else { return };
         let syncs = async {
             let (mut short, mut warned) = (RETRY_DELAY_MIN, None);
-            self.sync(coop).await;
+            Box::pin(self.sync(coop)).await;
             loop {
                 let days_left = coop.membership_state().ok().and_then(|state| state.ends_in_days());
                 if let Some(days) = days_left.filter(|_| days_left != warned) {
@@ -137,7 +142,7 @@ impl Account {
                     short = RETRY_DELAY_MIN;
                 } else {
                     short = if most.is_some() { pause + pause / 16 } else { RETRY_DELAY_MIN };
-                    self.sync(coop).await;
+                    Box::pin(self.sync(coop)).await;
                 }
             }
         };

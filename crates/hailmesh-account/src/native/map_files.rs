@@ -40,6 +40,10 @@ impl MapSource for MapFiles {
         self.first().map(|file| format!("{file:?}"))
     }
 
+    fn files(&self) -> &[PathBuf] {
+        &self.0
+    }
+
     fn open(&self) -> BoxFuture<'_, Option<Region>> {
         Box::pin(async {
             let region = Region::open(self.first()?.0).await;

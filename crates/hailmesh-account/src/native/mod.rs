@@ -7,7 +7,9 @@ mod periods;
 mod shared_map;
 
 pub use fleet::{
-    Car, CarHost, FIX_TTL_DEFAULT, Fleet, FleetEntry, FleetEvent, FleetEventPage, FleetFeedPage, Plates,
+    CARS_MAX, COSTLY_CARS_MAX, Car, CarData, CarHost, FIX_TTL_DEFAULT, FeedCursor, Fleet, FleetEntry,
+    FleetEvent, FleetEventPage, FleetFeedPage, HandoverOutcome, NODE_FOLDER, Plates, Unmigrated, car_homes,
+    open_fleet_journal,
 };
 pub use folder::folder;
 pub use map_files::MapFiles;

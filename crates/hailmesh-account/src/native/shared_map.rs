@@ -1,5 +1,7 @@
 //! One map for all nodes of a process.
 
+use std::path::PathBuf;
+
 use futures::future::BoxFuture;
 use hailmesh_node::market::matching::StraightLine;
 use hailmesh_region::Region;
@@ -28,6 +30,10 @@ impl SharedMap {
 impl MapSource for SharedMap {
     fn version(&self) -> Option<String> {
         self.files.version()
+    }
+
+    fn files(&self) -> &[PathBuf] {
+        self.files.files()
     }
 
     fn open(&self) -> BoxFuture<'_, Option<Region>> {

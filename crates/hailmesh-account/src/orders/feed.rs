@@ -3,16 +3,12 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
 
-use hailmesh_coop::watcher::RideReport;
 use hailmesh_node::market::{Boarding, RideId, Role};
 use hailmesh_node::orders::FEED_ENTRIES_KEPT;
 use hailmesh_node::wire::{Balance, RideEnding, RideState, VehicleCard};
+use hailmesh_order::{Order, OrderKind, OrderReason, OrderState, RideReport, stored};
 use hailmesh_types::{AgreementId, Amount, Message, Money, Timestamp};
 use serde::{Deserialize, Serialize};
-
-use super::order::{Order, was_firm};
-use super::status::{OrderReason, OrderState};
-use super::stored;
 
 /// Maximum number of entries in one answer.
 pub(crate) const ANSWER_ENTRIES_MAX: usize = 256;
@@ -93,6 +89,18 @@ pub struct FeedEntry {
     /// Who owes whom. It is unknown until the ride has ended with a sum.
     #[serde(default, with = "hailmesh_coop::balance", skip_serializing_if = "Balance::is_unknown")]
     pub balance: Balance,
+    /// Whether a side disputes the ride.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_disputed: bool,
+    /// How many messages the other side has sent; none in a stored entry that did not count them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub messages: Option<u8>,
+    /// Why a fleet has handed the ride to this car: `breakdown` or `nearer`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub handover: Option<String>,
+    /// The agreement with the car that has handed the ride over.
+    #[serde(default, with = "stored", skip_serializing_if = "Option::is_none")]
+    pub replaces: Option<AgreementId>,
 }
 
 /// Shows no key, plate or code, which a log must not get by accident.
@@ -151,6 +159,10 @@ impl FeedEntry {
             asked: None,
             proposed: None,
             balance: Balance::Unknown,
+            is_disputed: false,
+            messages: None,
+            handover: None,
+            replaces: None,
         }
     }
 
@@ -198,13 +210,17 @@ impl FeedEntry {
             objections: details.objections.iter().map(|objection| objection.message()).collect(),
             is_by_taximeter: details.is_by_taximeter,
             is_corrected: account.is_corrected,
+            is_disputed: !view.disputes.is_empty(),
+            messages: Some(details.messages_heard),
+            handover: details.replaces.map(|(cause, _)| cause.name().to_owned()),
+            replaces: details.replaces.map(|(_, agreement)| agreement),
             ..Self::new(view.ride, view.state)
         }
     }
 }
 
 #[derive(Default)]
-pub(super) struct Feed {
+pub(crate) struct Feed {
     pub(super) id: String,
     entries: VecDeque<FeedEntry>,
     /// The number of each ride's latest entry.
@@ -214,6 +230,18 @@ pub(super) struct Feed {
 }
 
 impl Feed {
+    /// The entry that follows the last one of a ride without an order, if the ride has changed. It has no number yet.
+    pub(crate) fn next_entry(
+        before: Option<FeedEntry>,
+        now: Timestamp,
+        report: &RideReport,
+    ) -> Option<FeedEntry> {
+        let mut feed = Self { stored: before.as_ref().map_or(0, |entry| entry.number), ..Self::default() };
+        before.into_iter().for_each(|entry| feed.push(entry));
+        feed.note_ride(now, report);
+        feed.after(feed.stored).next().cloned()
+    }
+
     pub(super) fn last(&self) -> u64 {
         self.entries.back().map_or(0, |entry| entry.number)
     }
@@ -252,11 +280,13 @@ impl Feed {
 
     /// Adds an entry for an order, if that or its ride has changed.
     pub(super) fn note_order(&mut self, now: Timestamp, order: &Order, report: Option<&RideReport>) {
-        match (&order.key, report) {
-            (Some(_), _) => {}
-            (None, Some(report)) => return self.note_ride(now, report),
-            (None, None) if order.is_open() => return,
-            (None, None) => return self.note(now, FeedEntry::new(order.ride, order.search_state())),
+        match (order.kind(), report) {
+            (OrderKind::Personal | OrderKind::Parallel, _) => {}
+            (OrderKind::SingleSearch, Some(report)) => return self.note_ride(now, report),
+            (OrderKind::SingleSearch, None) if order.is_open() => return,
+            (OrderKind::SingleSearch, None) => {
+                return self.note(now, FeedEntry::new(order.ride, order.search_state()));
+            }
         }
         let entry = report.map_or_else(|| FeedEntry::new(order.ride, order.search_state()), FeedEntry::of);
         self.note(
@@ -288,7 +318,7 @@ impl Feed {
     pub(super) fn note_ride(&mut self, now: Timestamp, report: &RideReport) {
         let entry = FeedEntry::of(report);
         let before = self.latest_of(entry.ride);
-        if was_firm(&report.view)
+        if report.was_firm()
             && (before.is_some() || entry.agreement.is_some())
             && self.is_ride_changed(&entry)
         {
@@ -324,7 +354,14 @@ impl Feed {
             let has_fewer_objections = entry.objections.len() < before.objections.len();
             // A stored entry without a balance is not repeated for that alone.
             let is_balance_new = !before.balance.is_unknown() && before.balance != entry.balance;
-            facts(before) != facts(entry) || is_balance_new || is_boarding_new || has_fewer_objections
+            // Erasing lowers the number of messages, which is no news.
+            let has_spoken = before.messages.is_some()
+                && (entry.messages > before.messages || entry.is_disputed && !before.is_disputed);
+            facts(before) != facts(entry)
+                || has_spoken
+                || is_balance_new
+                || is_boarding_new
+                || has_fewer_objections
         })
     }
 

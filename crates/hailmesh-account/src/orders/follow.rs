@@ -2,22 +2,18 @@
 
 use std::collections::BTreeSet;
 
-use hailmesh_coop::watcher::RideReport;
 use hailmesh_node::NodeError;
 use hailmesh_node::market::codes::{Reason, Refusal};
 use hailmesh_node::market::{Action, RideId};
 use hailmesh_node::wire::RideState;
+use hailmesh_order::{LOOK_INTERVAL, Order, OrderKind, Reports, RideReport, Step};
 use hailmesh_rt::time::{Duration, Instant, sleep_until};
 use hailmesh_types::{Class, Timestamp};
 
 use super::Orders;
-use super::order::{Order, was_firm};
-use super::step::{Reports, Step};
 use super::store::OrderStore;
 use crate::error::Error;
 
-/// How often all open orders are looked at, and what has failed is tried again.
-const LOOK_INTERVAL: Duration = Duration::from_secs(5);
 /// The seats of a usual car. A larger party without a class may get a large one.
 const STANDARD_SEATS: u8 = 4;
 
@@ -45,7 +41,8 @@ impl Orders {
         loop {
             let is_look_due = Instant::now() >= look_at;
             if is_look_due {
-                look_at = Instant::now() + LOOK_INTERVAL;
+                // What has failed is tried again then too.
+                look_at = Instant::now() + Duration::from_millis(LOOK_INTERVAL.as_millis().into());
             }
             let round = async {
                 let mut store = self.lock().await?;
@@ -68,7 +65,7 @@ impl Orders {
                 biased;
                 () = self.closing.cancelled() => return,
                 rides = self.node.changed_rides() => changed.extend(rides),
-                at = self.rate_limiter.put_off() => look_at = look_at.min(at),
+                at = self.search_queue.put_off() => look_at = look_at.min(at),
                 () = sleep_until(look_at), if needs_look => {}
             }
         }
@@ -99,7 +96,7 @@ impl Orders {
         if let Some(key) = key.filter(|_| store.feed.lacks(report) || report.view.cancel_fee.is_some())
             && let Some(mut order) = store.find_readable(&key).await?
         {
-            if was_firm(&report.view) && !order.has_ride(ride) {
+            if report.was_firm() && !order.has_ride(ride) {
                 // Files of version 2 lack the former rides of an ended order.
                 order.former_rides.push(ride);
                 store.put(&order);
@@ -141,11 +138,12 @@ impl Orders {
             let action = match step {
                 None => return Ok(()),
                 Some(Step::NewRide) => {
-                    let had_car = report.is_some_and(|report| was_firm(&report.view));
-                    order.change_ride(self.node.new_ride_id().await?, had_car);
+                    order.begin_ride(self.node.new_ride_id().await?, &reports);
                     continue;
                 }
-                Some(Step::Search(_)) if order.key.is_some() && !self.rate_limiter.take_turn() => {
+                Some(Step::Search(_))
+                    if order.kind() != OrderKind::SingleSearch && !self.search_queue.take_turn() =>
+                {
                     return Ok(());
                 }
                 Some(Step::Search(search)) => Action::Order(search),

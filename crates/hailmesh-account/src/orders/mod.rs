@@ -3,20 +3,15 @@
 //! The journal holds a ride only from its first agreement on. So an order is stored before the node hears of it, with
 //! the id that its ride will get.
 //!
-//! * `order`: one order; `status`: what callers see of it; `step`: what it does next; `follow`: the task that does it.
-//! * `searches`: orders that are over with their first car; `rate_limiter`: when searches begin.
-//! * `feed`: what has changed; `store`, `stored`, `saved_trip`: the journal's documents; `takeover`: older files.
+//! * `follow`: the task that takes the steps which `hailmesh-order` decides; `search_queue`: when searches begin.
+//! * `searches`: orders that are over with their first car.
+//! * `feed`: what has changed; `store`: the journal's documents; `takeover`: older files.
 
 pub(crate) mod feed;
 mod follow;
-mod order;
-mod rate_limiter;
-mod saved_trip;
+mod search_queue;
 mod searches;
-mod status;
-mod step;
 pub(crate) mod store;
-mod stored;
 mod takeover;
 
 use std::collections::BTreeMap;
@@ -26,16 +21,14 @@ use std::sync::Arc;
 use hailmesh_node::market::codes::Refusal;
 use hailmesh_node::market::{Action, RideId, RideOrder, RideView, Role};
 use hailmesh_node::{NodeError, NodeHandle};
+use hailmesh_order::{Order, OrderKind, SavedTrip, digests, leaves_nothing_to_cancel};
+pub use hailmesh_order::{OrderOptions, OrderReason, OrderState, OrderStatus};
 use hailmesh_types::{Amount, Duration, Message};
 use tokio::sync::{Mutex, Notify, OnceCell, OwnedMutexGuard};
 use tokio_util::sync::CancellationToken;
 
 pub use self::feed::{FeedEntry, FeedPage};
-pub use self::order::OrderOptions;
-use self::order::{Order, digests};
-use self::rate_limiter::SearchRateLimiter;
-use self::saved_trip::{SavedTrip, Terms};
-pub use self::status::{OrderReason, OrderState, OrderStatus};
+use self::search_queue::SearchQueue;
 use self::store::{OrderStore, decode};
 use crate::error::Error;
 use crate::storage::Storage;
@@ -58,7 +51,7 @@ pub struct Orders {
     /// Read from the journal at its first use. The lock is held for one reconciliation step.
     store: OnceCell<Arc<Mutex<OrderStore>>>,
     resumed: OnceCell<()>,
-    rate_limiter: SearchRateLimiter,
+    search_queue: SearchQueue,
     feed_grown: Notify,
     closing: CancellationToken,
 }
@@ -100,7 +93,7 @@ impl Orders {
             home,
             store: OnceCell::new(),
             resumed: OnceCell::new(),
-            rate_limiter: SearchRateLimiter::new(),
+            search_queue: SearchQueue::new(),
             feed_grown: Notify::new(),
             closing,
         })
@@ -110,7 +103,7 @@ impl Orders {
     pub async fn place(
         self: &Arc<Self>,
         key: String,
-        mut trip: RideOrder,
+        trip: RideOrder,
         options: OrderOptions,
     ) -> Result<OrderStatus, Error> {
         check_key(&key)?;
@@ -125,8 +118,6 @@ impl Orders {
             )));
         }
         let saved = SavedTrip::of(&trip);
-        trip.patience = trip.patience.min(trip.pickup_within.unwrap_or(DEADLINE_MAX));
-        trip.is_parallel = !options.is_personal;
         self.change(|orders, mut store| async move {
             store.check()?;
             let digests = Some(digests(&key, &saved.identity()));
@@ -136,7 +127,7 @@ impl Orders {
                     orders.note_cancelled(&mut store, &mut known).await?;
                     orders.save(&mut store).await?;
                 }
-                let status = known
+                let mut status = known
                     .status()
                     .filter(|_| known.digests == digests)
                     .ok_or_else(|| Error::other_trip(&key))?;
@@ -150,15 +141,15 @@ impl Orders {
                         other: format!("an order with other terms ({terms})"),
                     });
                 }
-                return Ok(OrderStatus { ignored_fields, ..status });
+                status.ignored_fields = ignored_fields;
+                return Ok(status);
             }
             if let Some(own) =
-                store.open_orders().find(|open| open.options.is_personal && options.is_personal)
+                store.open_orders().find(|open| open.kind() == OrderKind::Personal && options.is_personal)
             {
                 return Err(NodeError::from(Refusal::Busy { ride: own.ride }).into());
             }
-            let first = Order::new(orders.node.new_ride_id().await?, digests, Some(&trip));
-            let order = Order { key: Some(key), terms: Terms::of(&saved), options, ..first };
+            let order = Order::new(key, orders.node.new_ride_id().await?, &trip, options);
             orders.begin(&mut store, &order, trip, true).await?;
             status_of(Some(&order))
         })
@@ -195,7 +186,7 @@ impl Orders {
     /// An app reads its order after each event of the ride, and must find the two in step.
     async fn reconcile_personal(self: &Arc<Self>) -> Result<(), Error> {
         self.change(|orders, mut store| async move {
-            let personal = store.open_orders().find(|order| order.options.is_personal).cloned();
+            let personal = store.open_orders().find(|order| order.kind() == OrderKind::Personal).cloned();
             let Some(mut order) = personal else { return Ok(()) };
             orders.advance(&mut store, &mut order).await?;
             orders.save(&mut store).await
@@ -225,25 +216,18 @@ impl Orders {
             store.check()?;
             let mut order = store.find(&key).await?;
             match &mut order {
-                Some(order) if order.key.is_some() && order.is_open() => {
+                Some(order) if order.kind() == OrderKind::SingleSearch => {}
+                Some(order) if order.is_open() => {
                     let ending = ending(order.ride);
                     orders.cancel_open(&mut store, order, ending).await?;
                 }
                 // The rider may yet deny the driver's word, and now wants no other car then.
-                Some(order) if order.key.is_some() && order.trip.is_some() => {
+                Some(order) if order.trip.is_some() => {
                     order.trip = None;
                     store.put(order);
                 }
                 Some(_) => {}
-                None => {
-                    let empty = Order::new(orders.node.new_ride_id().await?, Some(digests(&key, "")), None);
-                    store.put(&Order {
-                        key: Some(key),
-                        state: OrderState::Cancelled,
-                        is_tombstone: true,
-                        ..empty
-                    });
-                }
+                None => store.put(&Order::tombstone(key, orders.node.new_ride_id().await?)),
             }
             orders.save(&mut store).await?;
             status_of(order.as_ref())
@@ -272,19 +256,17 @@ impl Orders {
         order: &mut Order,
         ending: Action,
     ) -> Result<(), Error> {
-        use hailmesh_node::wire::RideState::Completed;
         match self.node.execute(ending).await {
+            Ok(_) => {}
             // The order may be between two searches.
-            Ok(_) | Err(NodeError::Refused(Refusal::UnknownRide { .. })) => {}
-            Err(NodeError::Refused(Refusal::WrongState { state, .. }))
-                if state.is_over() && state != Completed => {}
+            Err(NodeError::Refused(refusal)) if leaves_nothing_to_cancel(&refusal) => {}
             Err(error) => return Err(error.into()),
         }
         self.note_cancelled(store, order).await
     }
 
     async fn note_cancelled(&self, store: &mut OrderStore, order: &mut Order) -> Result<(), Error> {
-        order.enter(OrderState::Cancelled, None);
+        order.cancel();
         store.put(order);
         self.advance(store, order).await
     }
@@ -295,18 +277,7 @@ impl Orders {
         store.check()?;
         let mut page = store.feed.page(after);
         drop(store);
-        // Only the journal holds a car's details, so that erasing them there is enough.
-        let mut cars = BTreeMap::new();
-        for entry in page.entries.iter_mut().filter(|entry| entry.agreement.is_some()) {
-            let car = match cars.entry(entry.ride) {
-                Entry::Occupied(known) => known.into_mut(),
-                Entry::Vacant(new) => {
-                    new.insert(self.node.ride(entry.ride).await?.map(|it| (it.agreement, it.vehicle)))
-                }
-            };
-            let own = car.as_ref().filter(|(agreement, _)| *agreement == entry.agreement);
-            entry.vehicle = own.and_then(|(_, vehicle)| Some(vehicle.clone()?.0));
-        }
+        add_vehicles(&self.node, page.entries.iter_mut().collect()).await?;
         Ok(page)
     }
 
@@ -384,9 +355,7 @@ impl Orders {
         order.prepare(&mut trip);
         let begun = match self.save(store).await {
             Err(error) => Err(error),
-            _ if order.key.is_some() && !order.options.is_personal && !self.rate_limiter.take_turn() => {
-                Ok(())
-            }
+            _ if order.kind() == OrderKind::Parallel && !self.search_queue.take_turn() => Ok(()),
             _ => self.node.execute(trip).await.map(drop).map_err(Error::from),
         };
         if begun.is_err() {
@@ -407,4 +376,23 @@ impl Orders {
         }
         Ok(())
     }
+}
+
+/// Gives entries their cars. Only the journal holds a car's details, so that erasing them there is enough.
+pub(crate) async fn add_vehicles(node: &NodeHandle, entries: Vec<&mut FeedEntry>) -> Result<(), Error> {
+    let mut cars = BTreeMap::new();
+    for entry in entries {
+        if entry.agreement.is_none() {
+            continue;
+        }
+        let car = match cars.entry(entry.ride) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(new) => {
+                new.insert(node.ride(entry.ride).await?.map(|it| (it.agreement, it.vehicle)))
+            }
+        };
+        let own = car.as_ref().filter(|(agreement, _)| *agreement == entry.agreement);
+        entry.vehicle = own.and_then(|(_, vehicle)| Some(vehicle.clone()?.0));
+    }
+    Ok(())
 }

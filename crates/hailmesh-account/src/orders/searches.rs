@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use hailmesh_node::market::{RideId, RideOrder, RideView};
+use hailmesh_order::{Order, OrderKind, digests};
 use hailmesh_types::Duration;
 
 use super::Orders;
-use super::order::{Order, digests};
 use super::store::OrderStore;
 use crate::error::Error;
 
@@ -36,7 +36,7 @@ impl Orders {
                 Some(known) => known.ride,
                 None => orders.node.new_ride_id().await?,
             };
-            let order = Order::new(ride, Some(digests(&key, &body)), None);
+            let order = Order::single_search(ride, Some(digests(&key, &body)), None);
             orders.begin(&mut store, &order, trip, false).await?;
             orders.view_of(&order).await
         })
@@ -67,7 +67,10 @@ impl Orders {
         let Some(order) = store.find_readable(key).await? else { return Ok(None) };
         let view = self.view_of(&order).await?;
         let expires_at = view.history.last().map_or(view.created, |step| step.at) + REQUEST_KEY_TTL;
-        if order.key.is_none() && view.state.is_over() && self.node.now().await? >= expires_at {
+        if order.kind() == OrderKind::SingleSearch
+            && view.state.is_over()
+            && self.node.now().await? >= expires_at
+        {
             return Ok(None);
         }
         if order.digests == Some(digests(key, body)) { Ok(Some(order)) } else { Err(Error::other_trip(key)) }

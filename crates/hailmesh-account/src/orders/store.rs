@@ -6,11 +6,11 @@ use std::sync::Arc;
 use hailmesh_node::NodeHandle;
 use hailmesh_node::market::RideId;
 use hailmesh_node::orders::{OrderKey, OrderWrite};
+use hailmesh_order::{Order, digest};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::feed::Feed;
-use super::order::{Order, digest};
 use super::takeover::OrderFiles;
 use crate::error::{AccountRefusal, Error};
 use crate::storage::Storage;

@@ -7,15 +7,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hailmesh_node::market::RideId;
+use hailmesh_order::{Digests, Order, OrderReason, SavedTrip, Terms, stored};
 use hailmesh_types::{Duration, plain_text};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
 use super::feed::FeedEntry;
-use super::order::{Digests, Order};
-use super::saved_trip::{SavedTrip, Terms};
-use super::status::OrderReason;
-use super::stored;
 use crate::storage::{Document, Storage};
 
 /// The one file of version 1.
@@ -42,7 +39,8 @@ struct Version1Order {
 
 impl From<Version1Order> for Order {
     fn from(Version1Order { ride, key, search }: Version1Order) -> Self {
-        let mut order = Self::new(ride, key, search.and_then(|trip| trip.resumed(Duration::ZERO)).as_ref());
+        let mut order =
+            Self::single_search(ride, key, search.and_then(|trip| trip.resumed(Duration::ZERO)).as_ref());
         // Whether such a search has had a car is asked of the journal.
         if order.trip.is_none() {
             order.give_up();

@@ -22,6 +22,8 @@ use crate::map::Map;
 
 /// Maximum number of push tokens and live links that a node serves at a time; a desk has many. The oldest is dropped.
 const TASKS_MAX: usize = 128;
+/// The same for a fleet's car: those of its last two rides.
+const CAR_TASKS_MAX: usize = 4;
 /// How many of the latest rides are taken up again after a start, beside those under way.
 const RESUMED_RIDES: usize = 4;
 
@@ -72,6 +74,9 @@ impl Sites {
                         Arc::clone(&self).serve_link(ride, live.link),
                     );
                 }
+            }
+            if self.node.is_car() {
+                tasks.0.truncate(CAR_TASKS_MAX);
             }
             changed = match closing.run_until_cancelled(events.next()).await.flatten().map(|next| next.event)
             {

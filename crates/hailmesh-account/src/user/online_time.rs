@@ -37,6 +37,11 @@ impl OnlineTime {
         self.times.lock().clone()
     }
 
+    /// When the driver was last online.
+    pub(crate) fn last_ms(&self) -> Option<u64> {
+        self.times.lock().last().map(|last| last.to_ms)
+    }
+
     /// The driver is online now. A pause of a step or less, such as a restart, is none.
     pub(crate) fn note(&self, now_ms: u64) {
         let mut times = self.times.lock();

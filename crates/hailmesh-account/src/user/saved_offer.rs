@@ -94,6 +94,9 @@ impl SavedOffer {
         let was = explicit(&was, "driver", &|key| source(key) != SettingSource::Flag);
         if !offered.is_null() {
             prices_as_text(&mut offered);
+            if document.is_of_fleet() {
+                drop_configured(&mut offered, &was, "driver", &own);
+            }
             let offer =
                 serde_json::from_value(latest(&now, &configured, &was, &offered)).map_err(unreadable)?;
             let DriverSettings { customers, next_ride, taximeter, time_zone, periods, .. } =
@@ -102,7 +105,9 @@ impl SavedOffer {
             settings.tariff.sure = now["tariff"]["sure"] == true;
         }
         let after = serde_json::to_value(&*settings).map_err(unreadable)?;
-        let has_prices = offered["tariff"]["currency"] == settings.tariff.currency;
+        let has_all =
+            !document.is_of_fleet() || REQUIRED_PRICES.iter().all(|name| !offered["tariff"][name].is_null());
+        let has_prices = offered["tariff"]["currency"] == settings.tariff.currency && has_all;
         let is_kept = |name: &&str| {
             let said = &configured["tariff"][name];
             said.is_null() || has_prices && !is_new(said, &was["tariff"][name])
@@ -149,6 +154,11 @@ impl SavedOffer {
         let before = own.len();
         own.extend(keys);
         own.len() > before
+    }
+
+    /// Lets the configuration replace every value again.
+    pub(crate) fn forget_own(&self) {
+        self.own.lock().clear();
     }
 
     /// Stores the current offer, but no prices that the driver has not chosen.
@@ -230,6 +240,16 @@ fn explicit(settings: &Value, path: &str, is_set: &impl Fn(&str) -> bool) -> Val
         value if !["driver.at", EXAMPLE_KEY].contains(&path) && is_set(path) => value.clone(),
         _ => Value::Null,
     }
+}
+
+/// Removes what a fleet's car had from the fleet's configuration, which may no longer name it. A price keeps its currency.
+fn drop_configured(offered: &mut Value, was: &Value, path: &str, own: &BTreeSet<String>) {
+    let Some(fields) = offered.as_object_mut() else { return };
+    fields.retain(|name, value| {
+        let below = format!("{path}.{name}");
+        drop_configured(value, &was[name], &below, own);
+        value.is_object() || was[name].is_null() || own.contains(&below) || name == "currency"
+    });
 }
 
 fn sets_anything(explicit: &Value) -> bool {

@@ -117,9 +117,14 @@ impl Token {
         if scope == Scope::Admin {
             return self.clone();
         }
+        self.derive_for(scope.name())
+    }
+
+    /// The token of a purpose, which reveals neither this token nor that of another purpose.
+    pub(crate) fn derive_for(&self, purpose: &str) -> Self {
         let mut hash = Sha256::new();
         hash.update(b"hailmesh-api-token-v1\0");
-        hash.update(scope.name().as_bytes());
+        hash.update(purpose.as_bytes());
         hash.update([0]);
         hash.update(self.0.as_bytes());
         Self(HEXLOWER.encode(hash.finalize().as_slice()))

@@ -25,7 +25,10 @@ const PAGE_RIDES_DEFAULT: usize = 100;
 #[derive(Debug)]
 pub struct Body<T>(pub T, pub Bytes);
 
-impl<S: Send + Sync, T: DeserializeOwned + Serialize> FromRequest<S> for Body<T> {
+/// The bytes of a body that is declared as JSON.
+pub(crate) struct JsonBytes(pub(crate) Bytes);
+
+impl<S: Send + Sync> FromRequest<S> for JsonBytes {
     type Rejection = Problem;
 
     async fn from_request(request: Request, state: &S) -> Result<Self, Problem> {
@@ -44,10 +47,24 @@ impl<S: Send + Sync, T: DeserializeOwned + Serialize> FromRequest<S> for Body<T>
                 Problem::new(Code::BadBody, rejection.body_text())
             }
         })?;
-        let mut deserializer = serde_json::Deserializer::from_slice(&bytes);
-        let value = serde_path_to_error::deserialize(&mut deserializer)
-            .map_err(|error| Problem::new(Code::BadBody, unreadable(&error)))?;
-        deserializer.end().map_err(|error| Problem::new(Code::BadBody, format!("body: {error}")))?;
+        Ok(Self(bytes))
+    }
+}
+
+pub(crate) fn parse<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, Problem> {
+    let mut deserializer = serde_json::Deserializer::from_slice(bytes);
+    let value = serde_path_to_error::deserialize(&mut deserializer)
+        .map_err(|error| Problem::new(Code::BadBody, unreadable(&error)))?;
+    deserializer.end().map_err(|error| Problem::new(Code::BadBody, format!("body: {error}")))?;
+    Ok(value)
+}
+
+impl<S: Send + Sync, T: DeserializeOwned + Serialize> FromRequest<S> for Body<T> {
+    type Rejection = Problem;
+
+    async fn from_request(request: Request, state: &S) -> Result<Self, Problem> {
+        let JsonBytes(bytes) = JsonBytes::from_request(request, state).await?;
+        let value = parse(&bytes)?;
         refuse_lists(&value, &bytes)?;
         Ok(Self(value, bytes))
     }

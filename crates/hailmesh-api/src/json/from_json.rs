@@ -44,6 +44,9 @@ fn bad_value(error: impl Into<Message>) -> Problem {
     Problem::with_message(Code::BadValue, error)
 }
 
+/// Maximum number of cars that an order can name.
+const ONLY_DRIVERS_MAX: usize = 64;
+
 /// Checks a position. `known` is a position that is certainly right: one near it is
 /// accepted without the check for exchanged coordinates.
 pub(crate) fn point(point: Point, known: Option<GeoPoint>) -> Result<GeoPoint, Problem> {
@@ -204,6 +207,12 @@ fn request_from_json(
             format!("patience_ms {patience_ms}: expected 1000 to {SEARCH_MAX_MS}"),
         ));
     }
+    if json.only_drivers.len() > ONLY_DRIVERS_MAX {
+        return Err(Problem::new(
+            Code::BadValue,
+            format!("only_drivers: expected at most {ONLY_DRIVERS_MAX}"),
+        ));
+    }
     let or = |given: &str, set: &str| if given.is_empty() { set.to_owned() } else { given.to_owned() };
     let from = point(json.from, known)?;
     let to = json.to.map(|to| point(to, Some(from))).transpose()?;
@@ -213,6 +222,7 @@ fn request_from_json(
         party: seats(json.seats)?,
         features: features(&json.features)?,
         first: json.driver.as_deref().map(driver).transpose()?,
+        only_drivers: json.only_drivers.iter().map(|key| driver(key)).collect::<Result<_, _>>()?,
         patience: Duration::from_millis(patience_ms),
         pickup_within: json.pickup_within_ms.map(pickup_within).transpose()?,
         open: json.open.unwrap_or(rider.open),

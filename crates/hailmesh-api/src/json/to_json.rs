@@ -18,9 +18,9 @@ pub(crate) use super::values::{money, sum_json, time, vehicle};
 use crate::json::next::next_step;
 use crate::schemas::{
     AdviceJson, AreaJson, BillJson, CarAreaJson, ContactJson, DisputedJson, EarlierCarJson, ErrorJson,
-    ExplainJson, ListedRideJson, NoMatchJson, NodeJson, OfferJson, OffersJson, OwnOfferJson, PeerJson, Point,
-    ProfileJson, QuoteJson, QuotesJson, RideDetailsJson, RideJson, RideSummary, StateJson, StepJson,
-    TariffChangeJson, TariffJson, WantedJson,
+    ExplainJson, HandoverJson, ListedRideJson, NoMatchJson, NodeJson, OfferJson, OffersJson, OwnOfferJson,
+    PeerJson, Point, ProfileJson, QuoteJson, QuotesJson, RideDetailsJson, RideJson, RideSummary, StateJson,
+    StepJson, TariffChangeJson, TariffJson, WantedJson,
 };
 
 pub(crate) fn base64(bytes: &[u8]) -> String {
@@ -263,7 +263,13 @@ pub(crate) fn quote_json(quote: &Quote) -> QuoteJson {
 }
 
 pub(crate) fn listed_ride_json(ride: &RideView) -> ListedRideJson {
-    ListedRideJson { summary: summary_json(ride), price: ride.details.fare.as_ref().map(price_json) }
+    ListedRideJson {
+        summary: summary_json(ride),
+        price: ride.details.fare.as_ref().map(price_json),
+        car: None,
+        driver: None,
+        pickup: None,
+    }
 }
 
 pub(crate) fn peer_json(peer: &PeerInfo) -> PeerJson {
@@ -425,6 +431,10 @@ pub(crate) fn details_json(ride: &RideView, trip: Trip, reveal: bool) -> RideDet
         finishing_another_ride: details.is_finishing_another_ride,
         delayed: details.is_delayed,
         delay_ms: details.delay.map(|time| time.as_millis().into()),
+        handover: details.replaces.map(|(cause, agreement)| HandoverJson {
+            cause: cause.name().to_owned(),
+            replaces: agreement.to_string(),
+        }),
         earlier_car: details.earlier_car.as_ref().map(|car| EarlierCarJson {
             vehicle: car.vehicle.as_ref().filter(|_| reveal).map(|card| vehicle(card.expose())),
             may_have_passenger: car.may_have_passenger,

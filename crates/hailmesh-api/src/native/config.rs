@@ -29,7 +29,7 @@ pub struct ApiConfig {
     /// Where phones open the app, if they can.
     pub outside: Option<PublicAddress>,
     /// The fleet whose resources are served in place of the node's.
-    pub fleet: Option<Fleet>,
+    pub fleet: Option<(Fleet, super::WorkbookWriter)>,
 }
 
 impl ApiConfig {

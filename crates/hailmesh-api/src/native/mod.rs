@@ -10,7 +10,7 @@ mod web_files;
 
 pub use config::ApiConfig;
 pub use error::ServeError;
-pub use fleet::{POSITIONS_BYTES_MAX, fleet_openapi_json};
+pub use fleet::{POSITIONS_BYTES_MAX, WorkbookWriter, fleet_openapi_json};
 pub use server::{Server, listen_at, listen_everywhere};
 pub use tls::{Certificate, PublicAddress, certificates};
 pub use web_files::{file as app_file, media_type, other_digits};

@@ -129,7 +129,10 @@ async fn listen(account: Account, config: ApiConfig) -> Result<Server, ServeErro
     hosts.extend(config.allow_hosts.iter().cloned());
     origins.extend(config.allow_origins.iter().cloned());
     let mut public_origin = None;
-    let mut endpoints = vec![Endpoint { listener, slots: slots(CONNECTIONS_MAX), certificate: None }];
+    // The streams of a fleet's cars must leave room for its backend.
+    let of_cars = config.fleet.as_ref().map_or(0, |_| super::fleet::CAR_STREAMS_MAX);
+    let mut endpoints =
+        vec![Endpoint { listener, slots: slots(CONNECTIONS_MAX + of_cars), certificate: None }];
     if let Some(outside) = &config.outside {
         let (host, port) = outside.host()?;
         origins.push(format!("https://{host}"));
@@ -139,7 +142,7 @@ async fn listen(account: Account, config: ApiConfig) -> Result<Server, ServeErro
             let certificate = Some(Certificate::read(chain, key).map_err(ServeError::Outside)?);
             endpoints.push(Endpoint {
                 listener: listen_everywhere(port).await?,
-                slots: slots(PUBLIC_CONNECTIONS_MAX),
+                slots: slots(PUBLIC_CONNECTIONS_MAX + of_cars),
                 certificate,
             });
         }
@@ -152,7 +155,7 @@ async fn listen(account: Account, config: ApiConfig) -> Result<Server, ServeErro
         AppConfig { token, hosts, origins, public_origin, rider, importer: Some(importer) },
     );
     let service = match fleet {
-        Some(fleet) => super::fleet::router(app.clone(), fleet),
+        Some((fleet, workbook)) => super::fleet::router(app.clone(), fleet, workbook),
         None => router(app.clone(), web_files::routes()),
     };
     let endpoints = endpoints.into_iter().map(|endpoint| answer(endpoint, service.clone(), closing.clone()));

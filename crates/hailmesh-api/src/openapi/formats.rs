@@ -26,6 +26,7 @@ enum Format {
 const POSITION_FORMAT: Format = Format::Pattern("[0-9].*[0-9]");
 const RIDE_FORMAT: Format = Format::Pattern("^[0-7][0-9A-HJKMNP-TV-Za-hjkmnp-tv-z]{25}$");
 const KEY_FORMAT: Format = Format::Pattern("^[0-9a-f]{64}$");
+const SHIFT_LABEL_FORMAT: Format = Format::Longest(64);
 const CLASS_FORMAT: Format =
     Format::Pattern("^(standard|large|premium|two-wheeler|three-wheeler|wheelchair|[0-9]{1,3})$");
 const FEATURE_FORMAT: Format =
@@ -73,6 +74,20 @@ const FORMATS: &[(&str, Format)] = &[
     ("currency", Format::Pattern("^[A-Z]{3}$")),
     ("TokensJson.drive", KEY_FORMAT),
     ("driver", KEY_FORMAT),
+    ("CarJson.driver", SHIFT_LABEL_FORMAT),
+    ("FleetFeedEntryJson.driver", SHIFT_LABEL_FORMAT),
+    ("FleetStatementRowJson.driver", SHIFT_LABEL_FORMAT),
+    ("ListedRideJson.driver", SHIFT_LABEL_FORMAT),
+    ("NewShiftJson.driver", SHIFT_LABEL_FORMAT),
+    ("OnlineJson.driver", SHIFT_LABEL_FORMAT),
+    ("ShiftJson.driver", SHIFT_LABEL_FORMAT),
+    ("HandOverJson.cause", Format::OneOf(&["breakdown", "nearer"])),
+    ("LateEntryJson.amount", Format::Amount),
+    ("LateEntryJson.kind", Format::OneOf(&["payment", "refund"])),
+    ("ListedRideJson.car", Format::Longest(64)),
+    ("only_drivers", KEY_FORMAT),
+    ("reference", Format::Longest(64)),
+    ("replaces", KEY_FORMAT),
     ("CorrectedPaymentJson.amount", Format::Amount),
     ("CorrectedPaymentJson.refunded", Format::Amount),
     ("discount", Format::Amount),

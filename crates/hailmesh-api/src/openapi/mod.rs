@@ -11,7 +11,7 @@ mod states;
 
 use std::collections::BTreeMap;
 
-use utoipa::openapi::path::{Operation, PathItem};
+use utoipa::openapi::path::{HttpMethod, Operation, PathItem};
 use utoipa::openapi::schema::{Discriminator, KnownFormat, ObjectBuilder, SchemaFormat, Type};
 use utoipa::openapi::{Content, ContentBuilder, OpenApi, Ref, RefOr, Response, ResponseBuilder, Schema};
 
@@ -57,6 +57,17 @@ pub(crate) fn operations(item: &mut PathItem) -> impl Iterator<Item = (&'static 
         ("patch", &mut item.patch),
     ];
     all.into_iter().filter_map(|(method, operation)| Some((method, operation.as_mut()?)))
+}
+
+/// Takes an operation out of a document.
+pub(crate) fn remove(document: &mut OpenApi, path: &str, methods: &[HttpMethod]) {
+    let Some(item) = document.paths.paths.get_mut(path) else { return };
+    match methods {
+        [HttpMethod::Get] => item.get = None,
+        [HttpMethod::Put] => item.put = None,
+        [HttpMethod::Post] => item.post = None,
+        _ => item.delete = None,
+    }
 }
 
 /// The name of an operation, such as `post_ride_arrive` for `POST /v1/rides/{id}/arrive`.
@@ -135,7 +146,8 @@ fn retype(operation: &mut Operation) {
         {
             response.content.insert(PROBLEM_CONTENT_TYPE.to_owned(), content);
         }
-        if let Some(RefOr::T(file)) = response.content.get_mut("application/octet-stream") {
+        let is_file = |kind: &str| kind == "application/octet-stream" || kind.starts_with("application/vnd.");
+        if let Some((_, RefOr::T(file))) = response.content.iter_mut().find(|(kind, _)| is_file(kind)) {
             let binary = Some(SchemaFormat::KnownFormat(KnownFormat::Binary));
             let bytes = ObjectBuilder::new().schema_type(Type::String).format(binary);
             file.schema = Some(RefOr::T(Schema::Object(bytes.build())));

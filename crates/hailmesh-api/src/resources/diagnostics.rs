@@ -3,7 +3,7 @@
 use axum::Json;
 use axum::extract::State;
 use hailmesh_account::PeriodZone;
-use hailmesh_node::NodeStatus;
+use hailmesh_node::{Finding, NodeStatus};
 use hailmesh_types::GeoPoint;
 
 use crate::app::App;
@@ -65,12 +65,7 @@ fn checks(status: &NodeStatus) -> Vec<CheckJson> {
     let has = |name: &str| status.findings.iter().any(|found| found.name == name);
     let whole = parts.into_iter().filter(|(name, _)| !has(name)).map(|(name, detail)| ok(name, detail));
     let mut checks: Vec<CheckJson> = whole.collect();
-    checks.extend(status.findings.iter().map(|found| CheckJson {
-        name: found.name.to_owned(),
-        result: if found.blocks { "failed" } else { "warning" }.to_owned(),
-        detail: found.what.clone(),
-        hint: Some(found.hint.clone()),
-    }));
+    checks.extend(status.findings.iter().map(|found| finding_check(found, found.blocks)));
     if let Some(problem) = &status.last_error {
         checks.push(CheckJson {
             name: "last error".to_owned(),
@@ -88,6 +83,15 @@ fn reach(status: &NodeStatus) -> String {
     format!("reachable: {}{why}", status.reachability)
 }
 
-fn ok(name: &str, detail: String) -> CheckJson {
+pub(crate) fn finding_check(found: &Finding, has_failed: bool) -> CheckJson {
+    CheckJson {
+        name: found.name.to_owned(),
+        result: if has_failed { "failed" } else { "warning" }.to_owned(),
+        detail: found.what.clone(),
+        hint: Some(found.hint.clone()),
+    }
+}
+
+pub(crate) fn ok(name: &str, detail: String) -> CheckJson {
     CheckJson { name: name.to_owned(), result: "ok".to_owned(), detail, hint: None }
 }

@@ -49,6 +49,7 @@ pub(crate) async fn earnings(
         let detail = format!("split: expected at most {SPLITS_MAX} ascending times between from and to");
         return Err(Problem::new(Code::BadParameter, detail));
     }
+    let (from, _) = app.shown_part((from, to));
     let rides = app.account.earnings(from, to).await?;
     let ends = starts.iter().skip(1).chain([&to]);
     let periods = starts.iter().zip(ends).map(|(&from_ms, &to_ms)| {

@@ -119,7 +119,11 @@ fn subscribe(
     let offset = app.node.event_id_offset();
     // An id of another run becomes one that the node has not reached, which it answers with a gap.
     let after = after.map(|id| if id == 0 { 0 } else { id.wrapping_sub(offset) });
-    let stream = app.node.updates(after).map(move |update| {
+    let seen_by = app.clone();
+    let updates = app.node.updates(after).filter(move |it| {
+        std::future::ready(matches!(it.event, NodeEvent::Lagged { .. }) || seen_by.shows(it.at))
+    });
+    let stream = updates.map(move |update| {
         // The permit ends with the stream.
         let _held = &permit;
         match update.event {

@@ -44,7 +44,7 @@ pub(crate) async fn export(
     Params(query): Params<ExportQuery>,
 ) -> Result<Response, Problem> {
     let reveal = scope != Scope::Read && query.anonymous != Some(true);
-    let (from_ms, to_ms) = period(query.from.as_deref(), query.to.as_deref())?;
+    let (from_ms, to_ms) = app.shown_part(period(query.from.as_deref(), query.to.as_deref())?);
     let has_orders = reveal && app.node.role() == Some(Role::Rider);
     let mut keys =
         if has_orders { app.account.orders().await.keys_by_ride().await? } else { BTreeMap::new() };

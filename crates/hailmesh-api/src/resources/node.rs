@@ -27,10 +27,11 @@ pub(crate) async fn state(
     let as_of_event = app.node.event_id_offset() + app.node.last_event_id();
     let status = app.node.status().await?;
     // The state must be readable when the store does not work.
-    let rides = match app.node.rides().await {
+    let mut rides = match app.node.rides().await {
         Err(NodeError::Store(_)) => Vec::new(),
         rides => rides?,
     };
+    rides.retain(|ride| app.shows(ride.created));
     let profile = app.account.offer();
     let reveal = scope != Scope::Read;
     let state = state_json(as_of_event, app.node.now().await?, &status, &rides, profile.as_ref(), reveal);

@@ -54,23 +54,46 @@ pub(crate) async fn put(
     Params(query): Params<OfferQuery>,
     body: Body<ProfileJson>,
 ) -> Result<Json<ProfileJson>, Problem> {
-    change_offer(&app.account, body, query.online != Some(false), query.sure == Some(true)).await?;
+    if app.shift_from_ms.is_some() && body.0 != ProfileJson::default() {
+        return Err(Problem::new(
+            Code::ScopeMissing,
+            "the taxi company sets the prices and the vehicle of this car",
+        ));
+    }
+    let change = OfferChange {
+        go_online: query.online != Some(false),
+        is_sure: query.sure == Some(true),
+        is_other_vehicle: false,
+    };
+    change_offer(&app.account, body, change).await?;
     Ok(Json(shown_profile(&app.account).unwrap_or_default()))
+}
+
+/// How an offer is changed.
+pub(crate) struct OfferChange {
+    pub(crate) go_online: bool,
+    pub(crate) is_sure: bool,
+    /// Whether another vehicle takes the name of a fleet's car, and so begins with the fleet's settings.
+    pub(crate) is_other_vehicle: bool,
 }
 
 /// Applies the body of `PUT /v1/offer`.
 pub(crate) async fn change_offer(
     account: &Account,
     body: Body<ProfileJson>,
-    go_online: bool,
-    is_sure: bool,
+    OfferChange { go_online, is_sure, is_other_vehicle }: OfferChange,
 ) -> Result<(), Problem> {
     account.restore_coop().await;
-    let before = account.chosen_offer();
+    let usual = account.usual_offer().filter(|_| is_other_vehicle);
+    let (before, lacks_prices) = usual.map_or_else(
+        || (account.chosen_offer(), account.lacks_prices()),
+        |(offer, lacks)| (Some(offer), lacks),
+    );
     let vehicle = before.as_ref().and_then(|before| profile_json(before).vehicle);
     let change = body.over(&ProfileJson { vehicle, ..ProfileJson::default() })?;
-    let first_prices = change.tariff.as_ref().filter(|_| account.lacks_prices()).map(has_all_prices);
-    if first_prices == Some(false) {
+    let first_prices = change.tariff.as_ref().filter(|_| lacks_prices).map(has_all_prices);
+    // The prices of the vehicle before must not give way to examples.
+    if first_prices == Some(false) || first_prices.is_none() && lacks_prices && !account.lacks_prices() {
         return Err(Error::BadValue(AccountRefusal::PricesMissing.into()).into());
     }
     let profile = profile_from_json(change, before, is_sure)?;
@@ -78,6 +101,9 @@ pub(crate) async fn change_offer(
         account.choose_prices(profile.clone())?;
     }
     account.change_offer(profile, go_online).await?;
+    if is_other_vehicle {
+        account.forget_vehicle().await?;
+    }
     account
         .keep_own_settings(setting_keys("driver", &serde_json::from_slice(&body.1).unwrap_or_default()))?;
     Ok(())

@@ -197,5 +197,9 @@ pub(crate) fn entry_json(entry: FeedEntry) -> FeedEntryJson {
         asked: sum(entry.asked),
         proposed: sum(entry.proposed),
         balance: known_balance_json(entry.balance),
+        disputed: entry.is_disputed,
+        messages: entry.messages.filter(|count| *count > 0),
+        handover: entry.handover,
+        replaces: entry.replaces.map(|id| id.to_string()),
     }
 }

@@ -21,8 +21,8 @@ use crate::json::from_json::{bad, confirmed_if, total_from_query};
 use crate::json::to_json::{sum_json, time};
 use crate::qr::qr_rows;
 use crate::schemas::{
-    Code, CorrectedPaymentJson, DriverCardJson, OwnPayeeJson, PaidJson, PayeeJson, PaymentJson, Problem,
-    ReceivedJson, TipJson,
+    Code, CorrectedPaymentJson, DriverCardJson, LateEntryJson, OwnPayeeJson, PaidJson, PayeeJson,
+    PaymentJson, Problem, ReceivedJson, TipJson,
 };
 
 /// What notes and coins can pay of a sum.
@@ -91,7 +91,8 @@ pub(crate) async fn show(
     State(app): State<App>,
     RidePath(ride): RidePath,
 ) -> Result<Json<PaymentJson>, Problem> {
-    let notes = app.node.notes(ride).await?;
+    let mut notes = app.node.notes(ride).await?;
+    app.account.late_entries().await?.add_to(ride, &mut notes.account);
     let account = notes.account.as_ref();
     let due = notes.payable().map(transfer);
     let rest = notes.due().map(transfer).filter(|rest| rest.amount > Amount::ZERO);
@@ -191,6 +192,23 @@ pub(crate) async fn correct(
         }
     };
     settle(app, ride, command, query.sure).await
+}
+
+/// Records a payment or a refund in the driver's own books, for 90 days after a ride. Nobody signs it, and the rider does
+/// not hear of it. A refund beyond what the driver owes lowers its earnings. For drivers.
+#[utoipa::path(post, path = "/v1/rides/{id}/late-entries", tag = "rides", params(("id" = String, Path, description = "Ride id")), request_body = LateEntryJson,
+    responses((status = 200, body = PaymentJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "The ride is too old, has no sum, or still takes a signed entry")))]
+pub(crate) async fn record_late(
+    State(app): State<App>,
+    RidePath(ride): RidePath,
+    Body(body, _): Body<LateEntryJson>,
+) -> Result<Json<PaymentJson>, Problem> {
+    let kind =
+        [MovementKind::Payment, MovementKind::Refund].into_iter().find(|kind| kind.name() == body.kind);
+    let kind = kind.ok_or_else(|| Problem::new(Code::BadValue, "kind: expected payment or refund"))?;
+    let movement = (kind, amount("amount", body.amount)?, method(&body.method)?);
+    app.account.record_late(ride, &body.reference, movement).await?;
+    show(State(app), RidePath(ride)).await
 }
 
 /// The refund that a rider confirms.

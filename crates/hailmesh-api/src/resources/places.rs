@@ -10,14 +10,13 @@ use hailmesh_region::places::{Entry, Fit, Found, position};
 use hailmesh_region::{About, Drawing, IndexedMap, RegionError, unpacked};
 use hailmesh_types::GeoPoint;
 
-use crate::account_json::online_json;
 use crate::app::App;
 use crate::current_map::CurrentMap;
 use crate::http::extract::{Params, PathParams};
 use crate::map_import::{EXTRACT_BYTES_MAX, too_large};
 use crate::schemas::{
-    Code, DistrictJson, HoursJson, MapJson, PlaceJson, PlacesJson, Point, PointQuery, Problem, SearchQuery,
-    StreetJson, TileQuery,
+    Code, DistrictJson, HoursJson, MapJson, OnlineJson, PlaceJson, PlacesJson, Point, PointQuery, Problem,
+    SearchQuery, StreetJson, TileQuery,
 };
 
 /// Default and greatest number of places in an answer.
@@ -182,11 +181,23 @@ pub(crate) async fn district(
     Ok(Json(DistrictJson { district }))
 }
 
-/// When the driver was online.
+/// When the driver was online. In a fleet, each shift has periods of its own.
 #[utoipa::path(get, path = "/v1/hours", tag = "app", responses((status = 200, body = HoursJson)))]
-pub(crate) async fn hours(State(app): State<App>) -> Json<HoursJson> {
-    let items = app.account.online_periods().into_iter().map(online_json).collect();
-    Json(HoursJson { items, time_zone: app.account.time_zone() })
+pub(crate) async fn hours(State(app): State<App>) -> Result<Json<HoursJson>, Problem> {
+    let periods = app.account.online_periods();
+    let shifts =
+        app.account.driver_shifts_since(periods.first().map_or(u64::MAX, |first| first.from_ms)).await?;
+    let mut items = Vec::new();
+    for period in periods {
+        let changes = shifts.changes_ms().filter(|at_ms| period.from_ms < *at_ms && *at_ms < period.to_ms);
+        let mut starts: Vec<u64> = [period.from_ms].into_iter().chain(changes).collect();
+        starts.dedup();
+        for (&from_ms, &to_ms) in starts.iter().zip(starts.iter().skip(1).chain([&period.to_ms])) {
+            items.push(OnlineJson { from_ms, to_ms, driver: shifts.driver_at(from_ms).map(str::to_owned) });
+        }
+    }
+    items.retain(|item| item.from_ms >= app.shift_from_ms.unwrap_or(0));
+    Ok(Json(HoursJson { items, time_zone: app.account.time_zone() }))
 }
 
 fn indexed(open: &OpenMap) -> Result<&IndexedMap, Problem> {

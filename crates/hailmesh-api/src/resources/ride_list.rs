@@ -31,11 +31,20 @@ pub(crate) async fn list(
     if let Some(found) = find(&app, &query).await? {
         let mut items = Vec::new();
         for ride in found.into_iter().take(limit) {
-            items.extend(app.node.ride(ride).await?.as_ref().map(listed_ride_json));
+            items.extend(
+                app.node
+                    .ride(ride)
+                    .await?
+                    .as_ref()
+                    .filter(|view| app.shows(view.created))
+                    .map(listed_ride_json),
+            );
         }
         return Ok(Json(ListedRidesJson { items, next: None }));
     }
-    let page = app.node.rides_page(before, limit).await?;
+    let mut page = app.node.rides_page(before, limit).await?;
+    page.next.take_if(|_| page.items.iter().any(|view| !app.shows(view.created)));
+    page.items.retain(|view| app.shows(view.created));
     let items = page.items.iter().map(listed_ride_json).collect();
     let mut page = ListedRidesJson { items, next: page.next.map(|ride| ride.to_string()) };
     if query.booked == Some(true)

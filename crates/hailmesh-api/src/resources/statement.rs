@@ -45,7 +45,7 @@ pub(crate) async fn statement(
     State(app): State<App>,
     Params(query): Params<StatementQuery>,
 ) -> Result<Response, Problem> {
-    let (from, to) = period(query.from.as_deref(), query.to.as_deref())?;
+    let (from, to) = app.shown_part(period(query.from.as_deref(), query.to.as_deref())?);
     let rows = app.account.statement_rows(from, to).await?;
     if rows.iter().map(|(proof, _)| proof.receipt.len() + NOTES_BYTES).sum::<usize>() > RECEIPTS_BYTES_MAX {
         let detail = "from, to: too many rides for one statement; choose a shorter period";

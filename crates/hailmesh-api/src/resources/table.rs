@@ -4,6 +4,7 @@ use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use hailmesh_account::earnings::RideEarnings;
 use hailmesh_node::market::RideView;
+use hailmesh_node::wire::{MovementKind, PaymentMethod};
 use hailmesh_types::{Amount, Money, csv_field};
 
 use crate::json::account::known_balance_json;
@@ -11,7 +12,7 @@ use crate::json::values::{money, sum_json, time};
 use crate::schemas::{self, FleetStatementRowJson as Row};
 
 impl Row {
-    /// The row of a ride, without its car and its plate. Its sums are those of the ride's earnings, if it has any.
+    /// The row of a ride, without what only a fleet knows. Its sums are those of the ride's earnings, if it has any.
     pub(crate) fn new(ride: &RideView, earned: Option<&RideEarnings>) -> Self {
         let sum = |minor: fn(&RideEarnings) -> u64| {
             earned
@@ -19,6 +20,16 @@ impl Row {
         };
         let account = ride.account.as_ref();
         let balance = account.and_then(|account| known_balance_json(account.balance));
+        let moved = |kind: MovementKind, method: PaymentMethod| {
+            let account = account?;
+            let alike = account
+                .movements
+                .iter()
+                .filter(|it| it.kind == kind && it.method.unwrap_or(PaymentMethod::Cash) == method);
+            let amount =
+                alike.fold(Amount::ZERO, |total, movement| total.saturating_add(movement.sum.amount));
+            (amount > Amount::ZERO).then(|| money(amount, account.currency()))
+        };
         Self {
             time: time(ride.created),
             car: String::new(),
@@ -43,16 +54,46 @@ impl Row {
             disputed: !ride.disputes.is_empty(),
             taximeter: earned.map_or(ride.details.is_by_taximeter, |earned| earned.is_by_taximeter),
             corrected: account.is_some_and(|account| account.is_corrected),
+            local_time: String::new(),
+            driver: None,
+            paid_cash: moved(MovementKind::Payment, PaymentMethod::Cash),
+            paid_transfer: moved(MovementKind::Payment, PaymentMethod::Transfer),
+            paid_card: moved(MovementKind::Payment, PaymentMethod::Card),
+            paid_account: moved(MovementKind::Payment, PaymentMethod::Account),
+            refunded_cash: moved(MovementKind::Refund, PaymentMethod::Cash),
+            refunded_transfer: moved(MovementKind::Refund, PaymentMethod::Transfer),
+            refunded_card: moved(MovementKind::Refund, PaymentMethod::Card),
+            refunded_account: moved(MovementKind::Refund, PaymentMethod::Account),
+        }
+    }
+
+    /// The sum under a heading.
+    #[must_use]
+    pub fn sum(&self, heading: &str) -> Option<&schemas::Money> {
+        match heading {
+            "total" => self.total.as_ref(),
+            "earned" => self.earned.as_ref(),
+            "claimed" => self.claimed.as_ref(),
+            "extras" => self.extras.as_ref(),
+            "tip" => self.tip.as_ref(),
+            "paid" => self.paid.as_ref(),
+            "refunded" => self.refunded.as_ref(),
+            "open" => self.open.as_ref(),
+            "paid_cash" => self.paid_cash.as_ref(),
+            "paid_transfer" => self.paid_transfer.as_ref(),
+            "paid_card" => self.paid_card.as_ref(),
+            "paid_account" => self.paid_account.as_ref(),
+            "refunded_cash" => self.refunded_cash.as_ref(),
+            "refunded_transfer" => self.refunded_transfer.as_ref(),
+            "refunded_card" => self.refunded_card.as_ref(),
+            "refunded_account" => self.refunded_account.as_ref(),
+            _ => None,
         }
     }
 
     /// The cell under a heading, with sums in whole units. It is none where the value is unknown.
-    pub(crate) fn cell(&self, heading: &str) -> Option<String> {
-        let number = |sum: &Option<schemas::Money>| {
-            let sum = sum.as_ref()?;
-            let amount = Amount::from_minor(sum.amount).ok()?;
-            Some(Money { amount, currency: sum.currency.parse().ok()? }.number())
-        };
+    #[must_use]
+    pub fn cell(&self, heading: &str) -> Option<String> {
         match heading {
             "time" => Some(self.time.clone()),
             "car" => Some(self.car.clone()),
@@ -62,20 +103,23 @@ impl Row {
             "agreement" => self.agreement.clone(),
             "state" => Some(self.state.clone()),
             "currency" => Some(self.currency.clone()),
-            "total" => number(&self.total),
-            "earned" => number(&self.earned),
-            "claimed" => number(&self.claimed),
             "signed_by_rider" => self.total.as_ref().map(|_| self.signed_by_rider.to_string()),
-            "extras" => number(&self.extras),
-            "tip" => number(&self.tip),
-            "paid" => number(&self.paid),
-            "refunded" => number(&self.refunded),
             "balance" => self.balance.clone(),
-            "open" => number(&self.open),
             "disputed" => Some(self.disputed.to_string()),
             "taximeter" => Some(self.taximeter.to_string()),
             "corrected" => Some(self.corrected.to_string()),
-            _ => None,
+            "local_time" => Some(self.local_time.clone()),
+            "driver" => self.driver.clone(),
+            _ => {
+                let sum = self.sum(heading)?;
+                Some(
+                    Money {
+                        amount: Amount::from_minor(sum.amount).ok()?,
+                        currency: sum.currency.parse().ok()?,
+                    }
+                    .number(),
+                )
+            }
         }
     }
 }

@@ -14,6 +14,9 @@ use super::drivers::hail;
 use super::me::fit_saved;
 use super::rides::{RideAnswer, ride_answer};
 use super::routes::or_fallback;
+use hailmesh_account::Account;
+use hailmesh_types::{GeoPoint, Place};
+
 use crate::app::App;
 use crate::auth::{Caller, Scope};
 use crate::http::extract::{Body, Params, QuoteQuery, WaitQuery};
@@ -39,6 +42,9 @@ pub(crate) async fn position(
 ) -> Result<Json<DoneJson>, Problem> {
     let PositionJson { lat, lon, sure, share } = body;
     let place = Point { lat, lon, sure };
+    if app.account.is_in_fleet() && share.is_none() {
+        return report_car(&app.account, place, None).await.map(|()| Json(DoneJson {}));
+    }
     let point = point(place, app.known_near(place).await?)?;
     let sharing = share.map(Action::SharePosition);
     // A rider withdraws consent before the position is set, and gives it afterwards. Other
@@ -48,12 +54,27 @@ pub(crate) async fn position(
     if let Some(withdrawal) = before {
         app.node.execute(withdrawal).await?;
     }
-    app.account.report_fix(point, None).await?;
+    app.account.report_fix(Place { point, sure }, None).await?;
     if let Some(consent) = after {
         app.node.execute(consent).await?;
     }
     app.account.note_place(point).await;
     Ok(Json(DoneJson {}))
+}
+
+/// Takes a fix of a fleet's car. An earlier fix in another town may be the wrong one, so it refuses none.
+pub(crate) async fn report_car(account: &Account, place: Point, at_ms: Option<u64>) -> Result<(), Problem> {
+    let known = match GeoPoint::from_degrees(place.lat, place.lon) {
+        Ok(point) => account.has_fix_near(point).await.then_some(point),
+        Err(_) => None,
+    };
+    match point(place, known) {
+        Ok(point) => Ok(account.report_fix(Place { point, sure: place.sure }, at_ms).await?),
+        Err(problem) => {
+            account.note_refused_fix("its coordinates are no position, or look exchanged").await;
+            Err(problem)
+        }
+    }
 }
 
 /// Stops showing this rider's position to the driver of a confirmed ride (P8.10).

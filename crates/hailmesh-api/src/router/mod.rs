@@ -97,6 +97,19 @@ macro_rules! operations {
         #[openapi(paths($($($module::$handler,)*)*))]
         struct Operations;
 
+        /// The description of the operations with a wanted access.
+        pub(crate) fn described(is_wanted: fn(Access) -> bool) -> utoipa::openapi::OpenApi {
+            use utoipa::Path;
+            let mut document = Operations::openapi();
+            let all = pastey::paste!([$($(
+                (<$module::[<__path_ $handler>] as Path>::path(), <$module::[<__path_ $handler>] as Path>::methods(), Access::$access),
+            )*)*]);
+            for (path, methods, _) in all.into_iter().filter(|(.., access)| !is_wanted(*access)) {
+                $crate::openapi::remove(&mut document, &path, &methods);
+            }
+            document
+        }
+
         $($(#[$doc])* fn $group(app: &App) -> Router<App> {
             // `#[utoipa::path]` describes a handler in a type of this name.
             let routes = pastey::paste!([
@@ -204,6 +217,7 @@ self::operations! {
         payment::confirm_refund => Ride,
         payment::proof => Read,
         payment::correct => Drive,
+        payment::record_late => Drive,
         corrections::correct => RideOrDrive,
         corrections::proof => Read,
         coop::show => Read,
@@ -286,12 +300,22 @@ fn method_router(methods: &[HttpMethod], handler: AnyHandler) -> MethodRouter<Ap
 
 /// All resources, and `pages`, which need no token.
 pub(crate) fn router(app: App, pages: Router<App>) -> Router {
+    router_with(app, pages, 0)
+}
+
+/// The same, with room for so many further calls that wait.
+pub(crate) fn router_with(app: App, pages: Router<App>, waiting: usize) -> Router {
     let routes = immediate(&app).layer(from_fn(guard::deadline)).merge(long_running(&app)).merge(pages);
-    with_guards(routes, app, "no such path; see docs/openapi.json")
+    with_guards(routes, app, "no such path; see docs/openapi.json", waiting)
 }
 
 /// Adds the checks of every request, and the answer to an unknown path.
-pub(crate) fn with_guards(routes: Router<App>, app: App, unknown_path: &'static str) -> Router {
+pub(crate) fn with_guards(
+    routes: Router<App>,
+    app: App,
+    unknown_path: &'static str,
+    waiting: usize,
+) -> Router {
     routes
         .fallback(move || async move { Problem::new(Code::NotFound, unknown_path) })
         .method_not_allowed_fallback(|| async {
@@ -300,7 +324,7 @@ pub(crate) fn with_guards(routes: Router<App>, app: App, unknown_path: &'static 
         .layer(from_fn(guard::trace))
         .layer(from_fn_with_state(app.clone(), guard::host_and_origin))
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
-        .layer(GlobalConcurrencyLimitLayer::new(REQUESTS_MAX))
+        .layer(GlobalConcurrencyLimitLayer::new(REQUESTS_MAX + waiting))
         .with_state(app)
 }
 
@@ -310,7 +334,7 @@ pub(crate) fn with_guards(routes: Router<App>, app: App, unknown_path: &'static 
 /// Never: the document is plain data.
 #[must_use]
 pub fn openapi_json() -> String {
-    let mut document = Document::openapi().merge_from(Operations::openapi());
+    let mut document = Document::openapi().merge_from(described(|_| true));
     openapi::complete(&mut document, &[]);
     document_text(&document)
 }

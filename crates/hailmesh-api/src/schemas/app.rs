@@ -107,12 +107,15 @@ pub struct MeJson {
 }
 
 /// A time online.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct OnlineJson {
     /// The period's beginning, milliseconds since 1970.
     pub from_ms: u64,
     /// The period's end, to the minute.
     pub to_ms: u64,
+    /// The label of the shift, in a fleet.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub driver: Option<String>,
 }
 
 /// When a driver was online.

@@ -90,6 +90,9 @@ pub struct RideDetailsJson {
     /// The car that a rider's present one has replaced, until the fare is signed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub earlier_car: Option<EarlierCarJson>,
+    /// That a taxi company has handed the ride from another of its cars to this one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub handover: Option<HandoverJson>,
     /// Whether a rider's car is silent and can have reached the pickup, so that the passenger may sit in it. A `personal` order
     /// then keeps the car until `confirm-boarding` or `leave`.
     #[serde(default)]
@@ -177,4 +180,13 @@ pub struct BillJson {
     /// What the driver asks.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub total: Option<Money>,
+}
+
+/// Why a taxi company has sent another car.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct HandoverJson {
+    /// `breakdown` or `nearer`. Later releases may add values.
+    pub cause: String,
+    /// The agreement with the car before.
+    pub replaces: String,
 }

@@ -1,10 +1,9 @@
 //! The cars of a fleet, their positions, and their common feed and statement.
 
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 use utoipa::ToSchema;
 
-use super::{AreaJson, Code, EventJson, FeedEntryJson, LaggedJson, Money, ProfileJson};
+use super::{AreaJson, Code, EventJson, FeedEntryJson, LaggedJson, Money, Point, ProfileJson};
 
 /// A car of a fleet.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
@@ -16,12 +15,18 @@ pub struct CarJson {
     pub state: String,
     /// Whether riders can find the car now.
     pub offered: bool,
-    /// What keeps the car from working.
+    /// What keeps the car from working, or why its last fix was refused.
     pub problem: Option<String>,
+    /// The key with which the car signs at present, for `only_drivers` of an order.
+    pub key: Option<String>,
+    /// The label of its shift.
+    pub driver: Option<String>,
+    /// Its last fix. The scope `read` gets none.
+    pub position: Option<Point>,
     /// The age of its last fix; null before the first one since the fleet's start.
     pub position_age_ms: Option<u64>,
-    /// The ids of its open rides and requests.
-    pub open_rides: Vec<String>,
+    /// The ids of its open rides and requests; null if the car has failed, since they are then unknown.
+    pub open_rides: Option<Vec<String>>,
     /// The car's offer, published or not; null if the car has failed.
     pub offer: Option<ProfileJson>,
 }
@@ -31,6 +36,49 @@ pub struct CarJson {
 pub struct CarsJson {
     /// The cars, by name.
     pub items: Vec<CarJson>,
+}
+
+/// Who takes a car.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewShiftJson {
+    /// Your label for the driver, such as a name or a number. No rider sees it.
+    pub driver: String,
+}
+
+/// A driver's shift in a car.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ShiftJson {
+    /// The car.
+    pub car: String,
+    /// The label of the driver.
+    pub driver: String,
+    /// When the shift began.
+    pub since: String,
+    /// A token that drives only this car, until the shift ends.
+    pub token: String,
+    /// Opens the driver's app with that token. A simulated fleet has none.
+    pub link: Option<String>,
+}
+
+/// The car that shall take a ride.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct HandOverJson {
+    /// Your name for that car.
+    pub car: String,
+    /// `breakdown` or `nearer`.
+    pub cause: String,
+}
+
+/// What has become of a handover.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct HandedOverJson {
+    /// `taken` if the rider has agreed with the new car; `kept` if it stays with the first one; `waiting` if the new car is
+    /// kept for a rider who has not answered after a breakdown; `ended` if the ride has ended in another way.
+    pub outcome: String,
+    /// The ride at the new car, if it is taken.
+    pub ride_id: Option<String>,
 }
 
 /// Where a car is.
@@ -45,9 +93,10 @@ pub struct FixJson {
     /// Degrees east.
     #[schema(minimum = -180, maximum = 180)]
     pub lon: f64,
-    /// When the car was there, Unix milliseconds. The default is now.
-    pub at_ms: Option<u64>,
-    /// Whether the place is right although its coordinates look exchanged.
+    /// When the car was there, Unix milliseconds. The default is now. A parked car may repeat its last fix.
+    #[schema(minimum = 0)]
+    pub at_ms: Option<f64>,
+    /// Whether the place is right although its coordinates look exchanged, or their signs wrong.
     #[serde(default)]
     pub sure: bool,
 }
@@ -57,8 +106,8 @@ pub struct FixJson {
 #[serde(deny_unknown_fields)]
 pub struct PositionsJson {
     /// The fixes. Those of one car count in this order.
-    #[schema(value_type = Vec<FixJson>, max_items = 5000)]
-    pub items: Vec<Value>,
+    #[schema(max_items = 5000)]
+    pub items: Vec<FixJson>,
 }
 
 /// What has become of the fixes.
@@ -88,6 +137,9 @@ pub struct RefusedFixJson {
 pub struct FleetFeedEntryJson {
     /// The car.
     pub car: String,
+    /// The label of the shift in which the ride began.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub driver: Option<String>,
     /// The change.
     #[serde(flatten)]
     pub entry: FeedEntryJson,
@@ -135,6 +187,8 @@ pub struct FleetEventPageJson {
 pub struct FleetStatementJson {
     /// The rides, oldest first.
     pub items: Vec<FleetStatementRowJson>,
+    /// The zone in which days and `local_time` count, if it has a name.
+    pub time_zone: Option<String>,
 }
 
 /// A ride that has ended with a sum. The fields are the columns of the table, and mean the same in a rider's export.
@@ -182,4 +236,24 @@ pub struct FleetStatementRowJson {
     pub taximeter: bool,
     /// Whether rider and driver have signed a correction of the ending.
     pub corrected: bool,
+    /// When the ride began in the company's zone, such as `2027-03-01 18:30:00`.
+    pub local_time: String,
+    /// The label of the shift in which the ride began.
+    pub driver: Option<String>,
+    /// The part of `paid` with the method `cash`.
+    pub paid_cash: Option<Money>,
+    /// The part of `paid` with the method `transfer`.
+    pub paid_transfer: Option<Money>,
+    /// The part of `paid` with the method `card`.
+    pub paid_card: Option<Money>,
+    /// The part of `paid` with the method `account`.
+    pub paid_account: Option<Money>,
+    /// The part of `refunded` with the method `cash`.
+    pub refunded_cash: Option<Money>,
+    /// The part of `refunded` with the method `transfer`.
+    pub refunded_transfer: Option<Money>,
+    /// The part of `refunded` with the method `card`.
+    pub refunded_card: Option<Money>,
+    /// The part of `refunded` with the method `account`.
+    pub refunded_account: Option<Money>,
 }

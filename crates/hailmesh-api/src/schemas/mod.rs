@@ -47,7 +47,7 @@ pub use app::{
 pub(crate) use app::{SearchQuery, TileQuery};
 pub use bookings::*;
 pub use coop::*;
-pub use details::{AreaJson, BillJson, CarAreaJson, EarlierCarJson, RideDetailsJson};
+pub use details::{AreaJson, BillJson, CarAreaJson, EarlierCarJson, HandoverJson, RideDetailsJson};
 pub(crate) use directions::RouteStep;
 pub use fleet::*;
 pub(crate) use heading::NewHeadingJson;
@@ -57,8 +57,8 @@ pub use itinerary::*;
 pub(crate) use message::*;
 pub use money::*;
 pub use notes::{
-    CorrectedPaymentJson, DriverCardJson, MessageJson, MessagesJson, OwnPayeeJson, PaidJson, PayeeJson,
-    PaymentJson, PlaceLabelsJson, ReceivedJson, SayJson, TipJson,
+    CorrectedPaymentJson, DriverCardJson, LateEntryJson, MessageJson, MessagesJson, OwnPayeeJson, PaidJson,
+    PayeeJson, PaymentJson, PlaceLabelsJson, ReceivedJson, SayJson, TipJson,
 };
 pub use offer::{
     OfferQuery, OwnOfferJson, ProfileJson, TariffChangeJson, TariffJson, TariffPeriodJson, TariffPeriodsJson,

@@ -163,6 +163,21 @@ pub struct ReceivedJson {
     pub after: Option<u64>,
 }
 
+/// A payment or a refund that only the driver's own books hold.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct LateEntryJson {
+    /// Your name for the entry, such as the number of an invoice. It replaces the ride's entry of the same name, so a retry
+    /// never counts twice.
+    pub reference: String,
+    /// `payment` or `refund`.
+    pub kind: String,
+    /// `cash`, `transfer`, `card` or `account`.
+    pub method: String,
+    /// Minor units. Zero removes the entry.
+    pub amount: u64,
+}
+
 /// What has really changed hands in a ride: `amount` or `refunded`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]

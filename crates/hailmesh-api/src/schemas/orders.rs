@@ -130,6 +130,18 @@ pub struct FeedEntryJson {
     /// Who owes whom, once the ride has ended with a sum.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub balance: Option<BalanceJson>,
+    /// Whether a side disputes the ride.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub disputed: bool,
+    /// How many messages the other side has sent, if any. `GET /v1/rides/{id}/messages` has them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub messages: Option<u8>,
+    /// Why a taxi company has handed the ride to this car: `breakdown` or `nearer`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub handover: Option<String>,
+    /// The agreement with the car that has handed the ride over.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replaces: Option<String>,
 }
 
 /// Entries of the feed.

@@ -32,6 +32,15 @@ pub struct ListedRideJson {
     /// What the ride costs. A search has no price.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub price: Option<PriceJson>,
+    /// The car, in the list of a fleet.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub car: Option<String>,
+    /// The label of the shift in which the ride began, in the list of a fleet.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub driver: Option<String>,
+    /// The pickup, in the list of a fleet. The scope `read` gets none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pickup: Option<super::Point>,
 }
 
 /// Rides with their prices, newest first.

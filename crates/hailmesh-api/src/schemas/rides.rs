@@ -157,6 +157,10 @@ pub struct RideRequestJson {
     /// The key of the driver to ask first, from a quote.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub driver: Option<String>,
+    /// The keys of the only cars that may take the ride. No other learns the passenger's name, number or pickup.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(max_items = 64)]
+    pub only_drivers: Vec<String>,
     /// How long to search; the default is 30 s, at most 10 min.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1000, maximum = 600000)]
@@ -210,6 +214,7 @@ impl RideRequestJson {
             seats: None,
             features: Vec::new(),
             driver: None,
+            only_drivers: Vec::new(),
             patience_ms: None,
             open: None,
             change_car: None,

@@ -1,13 +1,13 @@
 // A rider's ride, from the request to the stars.
-import { act, saveMe } from "../actions.js";
+import { act, pause, saveMe } from "../actions.js";
 import { backend } from "../backend.js";
 import { askNode, isRefusal } from "../client.js";
 import { isListed, isOpen, isOrderOpen } from "../ride-states.js";
 import { remember, remembered } from "../settings.js";
-import { assign, isDriver, set, state, subscribe, trip, updateRide } from "../store.js";
+import { assign, isDriver, set, setTrip, state, subscribe, trip, updateRide } from "../store.js";
 import { bookingOf } from "./booked-ride.js";
 import { laterNotices } from "./notices.js";
-import { keepRequested, lastRequested, openAside, sendLabels, showOrder } from "./own-ride.js";
+import { asideOf, keepRequested, lastRequested, openAside, sendLabels, showOrder } from "./own-ride.js";
 import { goTo, plannedTrip, renewPickup, settle } from "./places.js";
 import { needs, sure } from "./quotes.js";
 import { NO_RIDE_PARTS, refreshSoon } from "./refresh.js";
@@ -22,6 +22,7 @@ import { savedPlace } from "./town.js";
 export const SEARCH_MS = 600_000;
 /** How long a street hail waits for its one driver. */
 const HAIL_SEARCH_MS = 60_000;
+const OTHER_CAR_INTERVAL_MS = 2_000;
 const MAX_PICKUP_MS = 7_200_000;
 /** So many destinations are kept. */
 const MAX_RECENT_PLACES = 8;
@@ -154,17 +155,37 @@ async function carsFor({ from, to, via, class: kind, seats, features, pickup_wit
 export const mayLeave = ride =>
   isListed(state.details, "leave", !ride.cancel_fee?.amount) && isOrderOpen(state.order) && !bookingOf(ride);
 
+/** @param {RideJson} ride */
+async function findOtherCar(ride) {
+  const ordered =
+    lastRequested()?.trip ?? (ride.pickup && { from: sure(ride.pickup), to: ride.drop && sure(ride.drop) });
+  const cars = ordered ? await carsFor(ordered, true) : [];
+  return cars.find(car => car.driver !== ride.counterparty) ?? null;
+}
+
 /**
- * Finds out which car the rider could have in place of the agreed one, and shows that.
+ * Cars come and go while the rider decides.
+ * @param {RideJson} ride
+ */
+async function followOtherCars(ride) {
+  const { aside } = trip;
+  const isShown = () => trip.aside === aside && state.ride && asideOf(state.ride);
+  while (isShown()) {
+    await pause(OTHER_CAR_INTERVAL_MS);
+    const otherCar = await findOtherCar(ride).catch(() => trip.otherCar);
+    if (isShown()) setTrip({ otherCar });
+  }
+}
+
+/**
+ * Shows which car the rider could have in place of the agreed one.
  * @param {RideJson} ride
  */
 export const lookForAnother = ride =>
   act(async () => {
-    const ordered =
-      lastRequested()?.trip ?? (ride.pickup && { from: sure(ride.pickup), to: ride.drop && sure(ride.drop) });
-    const cars = ordered ? await carsFor(ordered, true) : [];
-    trip.otherCar = cars.find(car => car.driver !== ride.counterparty) ?? null;
+    trip.otherCar = await findOtherCar(ride);
     openAside(ride, "another");
+    followOtherCars(ride);
   });
 
 /** @type {(key: string, trip: RideRequestJson) => Promise<OrderJson>} */

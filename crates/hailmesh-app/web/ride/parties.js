@@ -39,12 +39,22 @@ export const carLine = ({ vehicle }) =>
   h("p", null, t("Car:"), " ", h("b", { class: "unbroken", dir: "auto" }, carName(vehicle)));
 
 /**
- * That the car is not the one that the rider knew.
+ * Why a fleet has handed the ride to this car (P37).
+ * @param {string | undefined} cause
+ */
+function handoverCause(cause) {
+  if (cause === "breakdown") return t("Your first car has broken down, so its company sends this one.");
+  return cause === "nearer" ? t("The company sends a nearer car.") : null;
+}
+
+/**
+ * That the car is not the one that the rider knew, and why.
  * @param {RideDetailsJson | null} details
  */
 export function carChange(details) {
   const earlier = details?.earlier_car;
-  if (!earlier) return null;
-  const text = aboutCar(t("Your car has changed. Before, it was {car}.", { car: carName(earlier.vehicle) }), earlier);
-  return h("p", { class: "caution", role: "status" }, text);
+  const cause = handoverCause(details?.handover?.cause);
+  const before = earlier && t("Your car has changed. Before, it was {car}.", { car: carName(earlier.vehicle) });
+  const text = [before, cause].filter(Boolean).join(" ");
+  return text ? h("p", { class: "caution", role: "status" }, earlier ? aboutCar(text, earlier) : text) : null;
 }

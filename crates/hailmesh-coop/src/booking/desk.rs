@@ -5,6 +5,7 @@ use std::ops::Bound;
 
 use hailmesh_market::journal::SecretSeed;
 use hailmesh_market::{Action, RideId};
+use hailmesh_order::RideReport;
 use hailmesh_types::{Class, Duration, Hash, Message, PublicKey, Timestamp};
 
 use super::answer::BookingQuestion;
@@ -14,7 +15,6 @@ use super::recovery::DeskTime;
 use super::refusal::BookingRefusal;
 use super::status::{BookingNews, BookingState};
 use super::times::LATE_MAX;
-use crate::watcher::RideReport;
 
 /// Maximum number of open bookings of all riders' nodes together. Those of clerks do not count.
 const RIDER_BOOKINGS_MAX: usize = 5_000;

@@ -4,6 +4,7 @@
 use std::ops::Bound;
 
 use hailmesh_market::{Action, Correction, Corrections, FareBasis, PossibleAction, RideId, RideView};
+use hailmesh_order::RideReport;
 use hailmesh_types::{AgreementId, Amount, Duration, Private, Timestamp};
 use hailmesh_wire::{Balance, RideAccount, RideEnding, RideState};
 
@@ -14,7 +15,6 @@ use super::refusal::BookingRefusal;
 use super::settlement::{ProposedEnding, RidersAnswer, Settlement, SumBasis};
 use super::status::{BookedCar, BookingNews, BookingState};
 use super::times::minutes;
-use crate::watcher::RideReport;
 
 /// How long an ended booking follows its rides after its last news. Notes pass for a day.
 const FOLLOW_UP_TIME: Duration = minutes(25 * 60);

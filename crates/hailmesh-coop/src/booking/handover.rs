@@ -6,6 +6,7 @@
 use hailmesh_market::journal::SecretSeed;
 use hailmesh_market::notes::PlaceLabels;
 use hailmesh_market::{Action, CarVerdict, DeskTerms, NoteCommand, RideId, RideOrder, RideView, Role};
+use hailmesh_order::RideReport;
 use hailmesh_types::{Amount, Duration, Money, Private, Resolution, Timestamp};
 use hailmesh_wire::{RejectReason, RideState};
 
@@ -20,7 +21,6 @@ use super::times::{
     ON_TIME_TOLERANCE, REMINDER_LEAD_TIME, RETENTION_TIME, SEARCH_LEAD_TIME, SEARCH_TIME, drive_between,
     minutes,
 };
-use crate::watcher::RideReport;
 
 /// How long one hail lasts. The next one listens where the member is by then.
 const HAIL_TIME: Duration = minutes(1);

@@ -147,7 +147,9 @@ impl BookedDriver {
         free_at(self.offer.body())
     }
 
-    pub(crate) fn is_free(&self) -> bool {
+    /// Whether the car has no ride to finish first.
+    #[must_use]
+    pub fn is_free(&self) -> bool {
         self.free_at().is_none()
     }
 }

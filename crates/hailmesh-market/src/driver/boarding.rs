@@ -107,7 +107,7 @@ impl Driver {
         let now = shared.context.now();
         shared.rides_mut().post_unless_delivered(slot, Kind::BoardAsk, now);
         shared.rides.arm_outbox(shared.context);
-        self.expect_end(shared.context, shared.offers, shared.rides, slot);
+        self.expect_end(shared.context, shared.peers, shared.offers, shared.rides, slot);
         shared.rides.set_ride(ride, RideState::InProgress, None, shared.context);
         Ok(Response::Ride(ride))
     }
@@ -141,7 +141,7 @@ impl Driver {
         let ride = agreement.bound.ride;
         let progress = begin_trip(shared.rides, slot, at.min(shared.context.now()));
         shared.context.persist(progress);
-        self.expect_end(shared.context, shared.offers, shared.rides, slot);
+        self.expect_end(shared.context, shared.peers, shared.offers, shared.rides, slot);
         shared.rides.set_ride(ride, RideState::InProgress, None, shared.context);
     }
 
@@ -310,7 +310,7 @@ impl Driver {
         // The offer of the free car may not have been withdrawn yet.
         self.withdraw(&mut shared.offers_mut());
         self.follow_drop_off(&mut shared.offers_mut());
-        self.expect_end(shared.context, shared.offers, shared.rides, slot);
+        self.expect_end(shared.context, shared.peers, shared.offers, shared.rides, slot);
         shared.rides.set_ride(ride, RideState::InProgress, None, shared.context);
         true
     }

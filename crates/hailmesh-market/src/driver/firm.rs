@@ -54,6 +54,9 @@ impl Driver {
             to.note_fault(fault);
         }
         let ours = slot.filter(|_| agreement.is_some_and(|agreement| agreement.counterparty() == rider));
+        if agreement.is_some_and(|held| ours.is_some() && sound && self.defers_confirm(to, held, confirm)) {
+            return;
+        }
         let Some(chain) = self.chain_of(&key) else {
             return to.refuse(RejectReason::Unknown, Fault::new("P5.6", "to"));
         };
@@ -112,7 +115,8 @@ impl Driver {
         shared.context.set_timer(Timer::Status(slot), now + PICKUP_QUERY_DELAY);
         shared.rides_mut().begin_sharing();
         self.requests.invites.clear();
-        self.expect_end(shared.context, shared.offers, shared.rides, slot);
+        self.requests.expected = None;
+        self.expect_end(shared.context, shared.peers, shared.offers, shared.rides, slot);
         shared.rides.set_ride(ride, RideState::Firm, None, shared.context);
     }
 

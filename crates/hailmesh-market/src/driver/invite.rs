@@ -11,7 +11,6 @@ use super::terms::rider_level;
 use super::{Driver, OpenInvite, Requests};
 use crate::book::BookedRider;
 use crate::context::Context;
-use crate::estimator::Estimator;
 use crate::matching::{
     CONTESTED_RIDERS_MIN, Candidate, DECISION_PERIOD, DENSE_RADIUS_M, DRIVE_MAX, Exclusion, Query, RiderWant,
     search_riders,
@@ -30,7 +29,7 @@ const INVITE_TTL: Duration = Duration::from_secs(5);
 const INVITED_MAX: usize = 256;
 /// Maximum number of waiting riders that a driver compares.
 const VIEW_MAX: usize = 64;
-/// Without an event, the driver looks at the market again after this many decision periods.
+/// While riders wait, the driver looks at the market again after this many decision periods.
 const IDLE_DECISION_PERIODS: u32 = 50;
 /// Time without a REQUEST after which a driver invites: most riders hear its offer anyway.
 const INVITE_DELAY: Duration = Duration::from_secs(6);
@@ -54,11 +53,12 @@ impl Driver {
     pub(super) fn invite(&mut self, shared: &mut Shared) {
         let now = shared.context.now();
         // A crowd that leaves a car unasked is on a congested line, where each INVITE needs a new connection.
-        let is_crowd = shared.offers.book().live_count(Role::Rider, now) >= CONTESTED_RIDERS_MIN;
+        let riders = shared.offers.book().live_count(Role::Rider, now);
+        let is_crowd = riders >= CONTESTED_RIDERS_MIN;
         let limit = shared.context.config().limits.invites_open.min(if is_crowd { 1 } else { INVITES_MAX });
         let period = DECISION_PERIOD;
         let later = now + period.saturating_mul(IDLE_DECISION_PERIODS);
-        if !self.online || !self.is_free() || self.away || shared.signing.halted().is_some() {
+        if riders == 0 || !self.online || !self.is_free() || self.away || shared.signing.halted().is_some() {
             return; // looked at again when that changes
         }
         if self
@@ -74,6 +74,11 @@ impl Driver {
         let open = self.requests.invites.iter().filter(is_open).count();
         let Requests { pending, queue, unrouted, .. } = &self.requests;
         let engaged = !(pending.is_empty() && queue.is_empty() && unrouted.is_empty());
+        // Most cars are asked before their first invitation is due, and so need no route to any rider.
+        let first_at = self.free_since.max(self.open_since) + INVITE_DELAY;
+        if shared.context.config().has_turns() && now < first_at {
+            return shared.context.set_timer(Timer::Invite, first_at);
+        }
         if engaged || open >= limit || now < self.quiet_until(&shared.rides) {
             return shared.context.set_timer(Timer::Invite, later.max(self.quiet_until(&shared.rides)));
         }
@@ -136,17 +141,14 @@ impl Driver {
                 if is_refused && !shared.context.is_customer(Some(terms.peer)) {
                     return None;
                 }
-                let (drive, due) = self.turn_of(shared.context, shared.estimator, here, &candidate.booked);
+                let key =
+                    Some(*candidate.booked.key()).filter(|key| !self.was_invited(key, terms.attempt))?;
+                let drive = shared.estimator.drive(here, candidate.booked.cell(), shared.context);
+                let due = Self::turn_after(drive, shared.context, &candidate.booked);
                 let due = due.max(self.turn_in_crowd(*free_cars, here, &candidate.booked));
-                let key = *candidate.booked.key();
                 let is_connected = shared.peers.is_connected(&terms.peer);
                 let is_near = drive <= shared.context.config().pickup_max && drive < DRIVE_MAX;
-                (is_near && !self.was_invited(&key, terms.attempt)).then_some(Waiting {
-                    key,
-                    drive,
-                    due,
-                    is_connected,
-                })
+                is_near.then_some(Waiting { key, drive, due, is_connected })
             })
             .collect();
         waiting.sort_by_key(|rider| (rider.drive, *rider.key.as_bytes()));
@@ -170,27 +172,17 @@ impl Driver {
             .any(|invite| invite.rider == *rider && invite.attempt == attempt && invite.slot == slot)
     }
 
-    /// The expected drive to a rider who waits, and from when on it would be invited.
-    fn turn_of(
-        &self,
-        context: &Context,
-        estimator: &Estimator,
-        here: Cell,
-        rider: &BookedRider,
-    ) -> (Duration, Timestamp) {
-        let drive = estimator.drive(here, rider.offer.body().cell, context);
+    /// From when on a rider at the end of this drive would be invited.
+    fn turn_after(drive: Duration, context: &Context, rider: &BookedRider) -> Timestamp {
         if !context.config().has_turns() {
-            return (drive, rider.since);
+            return rider.since;
         }
-        let unasked = self.free_since.max(self.open_since) + INVITE_DELAY;
-        let delay = Duration::from_millis(drive.as_millis() / INVITE_DIVISOR);
-        (drive, unasked.max(rider.since + delay))
+        rider.since + Duration::from_millis(drive.as_millis() / INVITE_DIVISOR)
     }
 
     /// About how many other cars are free within [`DENSE_RADIUS_M`].
     fn free_cars_near(&self, context: &Context, offers: &Offers, here: Cell) -> usize {
-        let least = if self.ignores_other_cars(context) { context.config().idle_crowd } else { 0 };
-        offers.count_near::<DriverOffer>(here.centre(), context).max(least)
+        offers.count_near::<DriverOffer>(here.centre(), context).max(self.free_cars_min(context))
     }
 
     /// P5.11: hundreds of free cars may hear one rider, and a relay passes only 48 connections to it (P20.6). So they
@@ -206,15 +198,10 @@ impl Driver {
     }
 
     /// A new rider waits: the driver invites it when its turn comes.
-    pub(crate) fn on_rider_heard(
-        &mut self,
-        context: &mut Context,
-        estimator: &Estimator,
-        booked: &BookedRider,
-    ) {
-        let Some(here) = self.cell().filter(|_| self.online && self.is_free()) else { return };
-        let (_, due) = self.turn_of(context, estimator, here, booked);
-        context.set_timer_by(Timer::Invite, due.max(context.now()));
+    pub(crate) fn on_rider_heard(&self, context: &mut Context) {
+        if self.online && self.is_free() {
+            context.set_timer_by(Timer::Invite, context.now() + DECISION_PERIOD);
+        }
     }
 
     fn send_invite(&mut self, shared: &mut Shared, rider: &PublicKey) {

@@ -24,6 +24,8 @@ const CROWD_PAUSE: Duration = Duration::from_mins(3);
 const CROWD_PAUSE_JITTER: Duration = Duration::from_mins(1);
 /// How long a free driver listens before it counts the other cars.
 const COUNT_DELAY: Duration = Duration::from_secs(15);
+/// When it counts them again if they were few. Many new offers make it count sooner.
+const RECOUNT_DELAY: Duration = Duration::from_mins(1);
 /// Prices are compared for a ride of this length, in metres and time.
 const SAMPLE_RIDE_M: u32 = 5_000;
 const SAMPLE_RIDE_TIME: Duration = Duration::from_mins(15);
@@ -48,13 +50,18 @@ impl Driver {
         context.now() < self.crowded_until
     }
 
+    /// The least number of free cars nearby. Their offers leave the book while the driver does not listen to them.
+    pub(super) fn free_cars_min(&self, context: &Context) -> usize {
+        if self.ignores_other_cars(context) { self.counted_cars } else { 0 }
+    }
+
     /// More offers are known than before: perhaps enough to listen less.
     pub(crate) fn on_more_known(&mut self, context: &mut Context, peers: &mut Peers, offers: &mut Offers) {
         if offers.book().live_count(Role::Driver, context.now()) >= context.config().idle_crowd {
             self.leave_if_crowded(context, peers, offers);
         }
         // A driver that restarted in the middle of a ride knew no offers then.
-        self.leave_if_busy(context, offers);
+        self.leave_if_busy(context, peers, offers);
         self.listen(context, peers, offers);
     }
 
@@ -65,11 +72,14 @@ impl Driver {
         // Without a relay, only the cars of a cell can tell a newcomer of each other.
         let is_needed = peers.link().path.is_some_and(|path| !path.has_relay);
         let stays = is_needed || context.config().timers.listen_ahead == Duration::ZERO;
-        let few = || offers.count_near::<DriverOffer>(cell.centre(), context) < context.config().idle_crowd;
-        let pause = if stays || !self.offer.live || few() {
+        let cars = offers.count_near::<DriverOffer>(cell.centre(), context);
+        let pause = if !self.offer.live {
             COUNT_DELAY
+        } else if stays || cars < context.config().idle_crowd {
+            RECOUNT_DELAY
         } else {
             let pause = CROWD_PAUSE.saturating_add(context.jitter(CROWD_PAUSE_JITTER));
+            self.counted_cars = cars;
             self.crowded_until = context.now() + pause;
             offers.hear_own_side(None, context);
             pause
@@ -82,6 +92,7 @@ impl Driver {
     pub(crate) fn expect_end(
         &mut self,
         context: &mut Context,
+        peers: &Peers,
         offers: &mut Offers,
         rides: &Rides,
         slot: SlotRef,
@@ -96,15 +107,15 @@ impl Driver {
             let ahead = context.config().timers.listen_ahead;
             context.set_timer(Timer::Listen, (ends - ahead).max(context.now()));
         } else if boarded {
-            self.leave_if_busy(context, offers);
+            self.leave_if_busy(context, peers, offers);
         }
     }
 
     /// Leaves the offer topics if the ride lasts long enough and other nodes can pass gossip on.
     /// The driver still hears evidence.
-    pub(super) fn leave_if_busy(&mut self, context: &mut Context, offers: &mut Offers) {
+    pub(super) fn leave_if_busy(&mut self, context: &mut Context, peers: &Peers, offers: &mut Offers) {
         let ahead = context.config().timers.listen_ahead;
-        if ahead == Duration::ZERO || offers.book().len() < context.config().listen_crowd {
+        if !Offers::may_leave_topics(offers.book().len(), context, peers) {
             return;
         }
         // An offer that is still out is withdrawn first.

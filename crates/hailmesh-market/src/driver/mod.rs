@@ -5,7 +5,7 @@
 //! * `drives`: how far a pickup is, for the user and for an asking rider.
 //! * `transition`: signs, stores and sends what the handshake's table asks for.
 //! * `ride`, `boarding`, `bill`: the user's commands on the way; `misstated`: a ride that is not the requested one.
-//! * `taximeter`: whether the car charges by one.
+//! * `taximeter`: whether the car charges by one; `handover`: a ride that goes to another car of its fleet.
 //! * `next_ride`: what it offers with a passenger on board; `plan`: its rides in order.
 //! * `shift_key`: the key it signs with. `listening`: when it stops listening to offers.
 //! * `repositioning`: where a free car would be of more use; `rule`: asks a rule of the user's own; `heading`: a goal.
@@ -16,6 +16,7 @@ mod bill;
 mod boarding;
 mod drives;
 mod firm;
+mod handover;
 mod heading;
 mod hold_budget;
 mod invite;
@@ -62,6 +63,7 @@ use queue::Queued;
 use shift_key::Shift;
 
 pub(crate) use boarding::boarding_refused;
+pub use offer::BREAK_MAX;
 pub(crate) use shift_key::{Shifts, key_in_use};
 
 /// Everything a driver has beyond its agreements.
@@ -75,6 +77,8 @@ pub(crate) struct Driver {
     pub(crate) chain: DriverChain,
     /// Chains of earlier shift keys, which sign nothing new.
     retired: BTreeMap<PublicKey, DriverChain>,
+    /// When each former key was last in use.
+    replaced_at: BTreeMap<PublicKey, Timestamp>,
     profile: Option<DriverProfile>,
     pub(crate) online: bool,
     /// Whether the node may be stopped without notice (P5.19).
@@ -82,8 +86,8 @@ pub(crate) struct Driver {
     /// When the user last went offline.
     offline_since: Option<Timestamp>,
     position: Option<PublishedPosition>,
-    /// Whether the receiver has lost its fix. The last position still serves the rides under way.
-    is_position_lost: bool,
+    /// Since when the receiver has had no fix. The last position still serves the rides under way.
+    position_lost_at: Option<Timestamp>,
     /// Since when the driver has waited for a ride.
     free_since: Timestamp,
     /// Since when no REQUEST has waited for the user.
@@ -99,6 +103,8 @@ pub(crate) struct Driver {
     pub(crate) away: bool,
     /// Until when the driver does not listen to other cars, because many are free.
     pub(crate) crowded_until: Timestamp,
+    /// How many free cars were near when it last stopped listening to them.
+    counted_cars: usize,
     /// The tariff that was compared with those of others.
     compared: Option<Tariff>,
     /// On a new host, the driver listens for a copy of itself until then, and offers nothing (P11.9).
@@ -120,6 +126,7 @@ struct Requests {
     /// Ride keys whose ride the user has declined or cancelled: the node neither invites them nor
     /// agrees, and the phone does not ring again for the same ride.
     declined: VecDeque<PublicKey>,
+    expected: Option<Box<handover::Expected>>,
 }
 
 /// A REQUEST that waits for a human (P5.9).
@@ -155,12 +162,13 @@ impl Driver {
             advised: None,
             chain: DriverChain::default(),
             retired: BTreeMap::new(),
+            replaced_at: BTreeMap::new(),
             profile: None,
             online: false,
             is_background: false,
             offline_since: None,
             position: None,
-            is_position_lost: false,
+            position_lost_at: None,
             free_since: Timestamp::MIN,
             open_since: Timestamp::MIN,
             asking: None,
@@ -169,6 +177,7 @@ impl Driver {
             denied_ride: None,
             away: false,
             crowded_until: Timestamp::MIN,
+            counted_cars: 0,
             compared: None,
             listens_until: context.started(),
         }
@@ -198,6 +207,10 @@ impl Driver {
     /// The slot of the ride that the car serves first.
     fn current_slot(&self) -> SlotRef {
         self.slot_ref(self.chain.current().slot)
+    }
+
+    const fn is_position_lost(&self) -> bool {
+        self.position_lost_at.is_some()
     }
 
     /// Whether no slot is live.
@@ -283,10 +296,15 @@ impl Driver {
                 Ok(Response::Done)
             }
             Action::LosePosition => {
-                self.is_position_lost = true;
+                self.position_lost_at.get_or_insert(shared.context.now());
                 self.withdraw(&mut shared.offers_mut());
                 Ok(Response::Done)
             }
+            Action::AtKnownPlace(is_known) => {
+                shared.whereabouts.set_at_known_place(is_known);
+                Ok(Response::Done)
+            }
+            Action::Handover(command) => self.on_handover_command(&mut shared.market_mut(), command),
             Action::Accept(ride) => self.accept_request(&mut shared.offers_mut(), ride),
             Action::Decline(ride) => self.decline_request(&mut shared.rides_mut(), ride),
             Action::Counter(ride, fare) => self.counter_request(&mut shared.rides_mut(), ride, fare),

@@ -35,7 +35,7 @@ const BACKGROUND_TTL: Duration = Duration::from_secs(30);
 const BACKGROUND_REFRESH: Duration = Duration::from_secs(13);
 const PERIOD_CHANGE_JITTER: Duration = Duration::from_secs(1);
 /// After a longer break a new shift begins (P14.9).
-const BREAK_MAX: Duration = Duration::from_hours(1);
+pub const BREAK_MAX: Duration = Duration::from_hours(1);
 
 /// What the driver has offered under its present shift key.
 #[derive(Default)]
@@ -117,6 +117,7 @@ impl Driver {
         if std::mem::take(&mut self.online) {
             self.offline_since = Some(shared.context.now());
         }
+        self.requests.expected = None;
         self.withdraw(shared);
         self.refuse_pending(&mut shared.rides_mut(), &Reason::NoLongerFree);
         shared.context.clear_timer(Timer::Invite);
@@ -142,9 +143,12 @@ impl Driver {
     }
 
     /// The user or its receiver has given a position.
-    pub(crate) fn on_fix(&mut self, shared: &mut OffersMut<'_>, point: GeoPoint) {
-        self.on_move(shared, point);
-        if std::mem::take(&mut self.is_position_lost) {
+    pub(crate) fn on_fix(&mut self, shared: &mut MarketMut<'_>, point: GeoPoint) {
+        if self.position_lost_at.is_some_and(|at| shared.context.now() >= at + BREAK_MAX) {
+            shared.whereabouts.begin_shift();
+        }
+        self.on_move(&mut shared.offers_mut(), point);
+        if self.position_lost_at.take().is_some() {
             self.offer_changed(shared.context, shared.signing);
         }
     }
@@ -276,7 +280,7 @@ impl Driver {
         self.follow_drop_off(&mut shared.offers_mut());
         self.end_heading_if_due(&mut shared.market_mut());
         let is_offered =
-            !self.is_taken() && self.online && !self.is_position_lost && shared.signing.halted().is_none();
+            !self.is_taken() && self.online && !self.is_position_lost() && shared.signing.halted().is_none();
         let Some(cell) = self.cell().filter(|_| is_offered) else { return };
         if self.is_home(&shared.context) {
             if !std::mem::replace(&mut self.offer.has_warned_of_home, true) {
@@ -342,7 +346,7 @@ impl Driver {
     fn may_offer(&self, context: &Context) -> bool {
         // Peers would reject an offer that its own certificate does not cover (P27.1).
         let has_ended = !context.config().issuers.is_empty() && context.now() > self.shift.until;
-        !has_ended && !self.is_position_lost && !self.is_home(context)
+        !has_ended && !self.is_position_lost() && !self.is_home(context)
     }
 
     /// An offer with the prices of a time, if the author's rate limit allows.
@@ -370,7 +374,7 @@ impl Driver {
     pub(super) fn withdraw_due(&mut self, shared: &mut OffersMut<'_>) {
         if self.is_taken() {
             self.withdraw(shared);
-            self.leave_if_busy(shared.context, shared.offers);
+            self.leave_if_busy(shared.context, shared.peers, shared.offers);
         }
     }
 

@@ -190,7 +190,9 @@ impl Driver {
         // If the fare is from a COUNTER, the driver has already agreed.
         let is_delayed =
             to.peer.and_then(|peer| self.delay_of(shared.context, shared.peers, &terms, peer)).is_some();
-        if terms.counter.is_none() || is_delayed {
+        // The fleet has agreed to a ride that it hands to this car.
+        let is_handed = self.handed_ride(shared.context.now(), request.body()).is_some();
+        if !is_handed && (terms.counter.is_none() || is_delayed) {
             self.enqueue(shared, to, request, terms, &drives);
         } else {
             self.bind(&mut shared.rides_mut(), to, &request, terms);
@@ -281,6 +283,7 @@ impl Driver {
         let delay = desk_pickup_at(request.body())
             .map(|at| Duration::between(shared.context.now(), at).min(DRIVE_MAX));
         let eta = delay.map_or(eta, |delay| eta.max(rounded_up(delay)));
+        let handed = self.handed_ride(shared.context.now(), request.body());
         let body = Accept {
             to: *request.signer(),
             issued: shared.context.now(),
@@ -297,7 +300,8 @@ impl Driver {
             pickup_by: shared.context.now() + eta.saturating_add(slack),
             vehicle_commit: commit(Purpose::Vehicle, &vehicle),
             ext: TimeExtension::Pace
-                .append(Extensions::of_route_support(), shared.estimator.applied_pace(shared.context)),
+                .append(Extensions::of_route_support(), shared.estimator.applied_pace(shared.context))
+                .with_replaced(handed.map(|ride| (ride.cause, ride.agreement))),
         };
         Some((shared.signing.sign(&self.shift.signer, body), vehicle))
     }

@@ -104,7 +104,8 @@ impl Driver {
         let agreement = shared.rides.agreement(&slot)?;
         let here = shared.whereabouts.here()?;
         let now = shared.context.now();
-        let has_receiver = Some(here.at) > agreement.firm_at && !self.is_position_lost && !self.is_background;
+        let has_receiver =
+            Some(here.at) > agreement.firm_at && !self.is_position_lost() && !self.is_background;
         let is_old = now >= here.at + FIX_INTERVAL_MAX && shared.peers.presence().can_judge(now);
         (has_receiver && is_old).then(|| shared.note_motion(slot, here.point.0))?
     }
@@ -168,7 +169,7 @@ impl Driver {
 
     /// The ride under way may end at another time now.
     pub(crate) fn follow_change(&mut self, shared: &mut OffersMut<'_>) {
-        self.expect_end(shared.context, shared.offers, shared.rides, self.current_slot());
+        self.expect_end(shared.context, shared.peers, shared.offers, shared.rides, self.current_slot());
         self.follow_drop_off(shared);
     }
 

@@ -12,8 +12,7 @@ use crate::view::Repositioning;
 
 impl Driver {
     fn surroundings<'a>(&self, shared: &'a RidesView<'_>, now: Timestamp) -> Option<Surroundings<'a>> {
-        let free_cars_min =
-            if self.ignores_other_cars(shared.context) { shared.context.config().idle_crowd } else { 0 };
+        let free_cars_min = self.free_cars_min(shared.context);
         Some(Surroundings {
             market: shared,
             now,

@@ -12,6 +12,7 @@ use crate::coop::Coop;
 use crate::coop::credential::credential_of;
 use crate::handshake::{DriverChain, DriverSlot, Held};
 use crate::journal::{KeyRecord, Record, SecretSeed};
+use crate::ride::notes::SETTLING_WINDOW;
 use crate::ride::{Agreement, Rides};
 use crate::shared::Shared;
 use crate::signing::{Halt, Keys, Signer, Signing};
@@ -286,21 +287,50 @@ impl Driver {
         self.arm_rotation(&mut shared.context, &shared.coop);
     }
 
+    /// The shift key in use.
+    pub(crate) const fn key(&self) -> PublicKey {
+        self.shift.key
+    }
+
+    /// Adds the ended slots of a key to its chain, after some have been reloaded.
+    pub(crate) fn take_up_slots_of(&mut self, key: PublicKey, signing: &mut Signing, rides: &Rides) {
+        let stored = chain_of_agreements(rides, &key);
+        if key == self.shift.key {
+            self.chain.lane.past.extend(stored.lane.past);
+        } else {
+            self.retired.insert(key, stored);
+            signing.retire_key(key);
+        }
+    }
+
+    pub(crate) fn note_replaced(&mut self, key: PublicKey, at: Timestamp) {
+        self.replaced_at.insert(key, at);
+    }
+
     /// P17.5: erases the replaced keys whose rides take no more notes, or all if they are `lost`.
     fn erase_former_keys(
-        &self,
+        &mut self,
         context: &Context,
         signing: &mut Signing,
         rides: &Rides,
         lost: bool,
     ) -> Vec<Record> {
+        let then = context.now() - ERASURE_DELAY;
+        // An evicted ride cannot be asked, so it may take notes for as long as any ride can.
+        let may_have_evicted_ride = |key: &PublicKey| {
+            context.config().evicts_rides
+                && self.replaced_at.get(key).is_some_and(|at| then < *at + SETTLING_WINDOW)
+        };
         let has_notes = |key: &PublicKey| {
-            rides.agreements().any(|agreement| {
-                agreement.slot().key == *key && agreement.takes_notes(context.now() - ERASURE_DELAY)
-            })
+            may_have_evicted_ride(key)
+                || rides.agreements().any(|it| it.slot().key == *key && it.takes_notes(then))
         };
         let spent: Vec<PublicKey> = signing.former_keys().filter(|key| lost || !has_notes(key)).collect();
         for key in &spent {
+            self.replaced_at.remove(key);
+            if context.config().evicts_rides {
+                self.retired.remove(key);
+            }
             signing.erase_former_key(key);
         }
         spent.into_iter().map(|key| Record::KeyErased { key }).collect()
@@ -347,6 +377,7 @@ impl Driver {
         self.retired.insert(former.key, chain_of_agreements(&shared.rides, &former.key));
         records.push(Record::Key(self.shift.record(shared.context.now())));
         shared.signing.keep_former_key(former.key, former.signer);
+        self.note_replaced(former.key, shared.context.now());
         records.extend(self.erase_former_keys(&shared.context, &mut shared.signing, &shared.rides, lost));
         shared.context.persist(records);
         self.take_over(&mut shared.signing);

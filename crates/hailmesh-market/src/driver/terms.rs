@@ -98,7 +98,8 @@ impl Driver {
             return refuse(RejectReason::Busy, "P6.20", "the node takes no new ride");
         }
         let (hold, identity) = self.check_rider(shared.context, shared.signing, shared.offers, request)?;
-        let promised_fare = shared.coop.promise_of(body).map(|promise| promise.fare);
+        let handed_fare = self.handed_ride(shared.context.now(), body).map(|ride| ride.fare.amount);
+        let promised_fare = shared.coop.promise_of(body).map(|promise| promise.fare).or(handed_fare);
         self.check_pickup(shared.context, shared.estimator, shared.coop, body)?;
         self.check_shift(shared.context, shared.coop, shared.rides)?;
         let (offer, terms) = self.requested_offer(shared.context, shared.signing, body)?;
@@ -175,8 +176,11 @@ impl Driver {
         body: &Request,
     ) -> Result<(), Unmet> {
         // The refusals below depend on the car's place, which its driver does not show now.
-        if !self.online || self.is_position_lost || self.is_home(context) {
+        if !self.online || self.is_position_lost() || self.is_home(context) {
             return refuse(RejectReason::Busy, "P6.20", "the car is not on offer");
+        }
+        if self.is_kept(context.now()) && self.handed_ride(context.now(), body).is_none() {
+            return refuse(RejectReason::Busy, "P37.3", "the car is kept for another rider");
         }
         let Some(here) = self.cell() else { return Ok(()) };
         if coop.is_reserved_against(

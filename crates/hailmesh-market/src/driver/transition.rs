@@ -175,7 +175,7 @@ impl Driver {
                 },
                 ref_id: terms.ref_id.or(proof).or(behind),
                 board_secret: agreement.boarding_secret().filter(|_| alone),
-                ext: Extensions::NONE,
+                ext: Extensions::of_handover(terms.handover),
             };
             shared.signing.sign(&self.shift.signer, body)
         });

@@ -13,7 +13,7 @@ use crate::book::BookedDriver;
 use crate::context::Context;
 use crate::matching::{
     DETOUR_FACTOR, DRIVE_MAX, FinePickup, RIDE_MAX_M, Spot, StraightLine, TOLD_DRIVE_STEP, TimeExtension,
-    TravelTime, least_ride_time, ride_length, rounded_up,
+    ToldDrive, TravelTime, least_ride_time, ride_length, rounded_up,
 };
 use crate::seeded_bug::ServiceBug;
 use crate::topics::published_cell::START_RESOLUTION;
@@ -88,6 +88,19 @@ impl Estimator {
                 self.at_pace(self.travel.in_traffic([from, to], context.now(), time).min(DRIVE_MAX), context)
             }
         }
+    }
+
+    /// Whether [`Estimator::drive_by`] surely exceeds a time. That costs far less than the route of a distant car.
+    pub(crate) fn is_beyond(
+        &self,
+        class: Class,
+        [from, to]: [Spot; 2],
+        time: Duration,
+        context: &Context,
+    ) -> bool {
+        let by_map =
+            ToldDrive { time, pace: self.applied_pace(context) }.at_own_pace(Some(Duration::from_mins(1)));
+        self.travel.is_beyond(class, from, to, by_map.saturating_add(TOLD_DRIVE_STEP))
     }
 
     /// The length and the expected time of a ride, if the map has its route.
@@ -282,10 +295,6 @@ impl Estimator {
     /// P14.10: the pace for this driver's offers.
     pub(crate) fn pace_to_tell(&self, context: &Context) -> Option<Duration> {
         self.eta_correction.to_tell(context.now())
-    }
-
-    pub(crate) fn knows_town_pace(&self) -> bool {
-        self.town_eta_correction.is_known()
     }
 
     /// P14.10: learns from the offer of a driver that a rider would ask.

@@ -139,6 +139,7 @@ impl Marketplace {
                 | About::Invite
                 | About::Once,
             ) => {}
+            (_, About::Position(slot)) => shared.rides.note_position_taken(slot, &shared.context),
             (_, About::Row(id, Kind::Note)) => shared.rides_mut().on_note_answered(&id, true),
             (_, About::Row(id, _)) => {
                 let about_it = |agreement: &&Agreement| !from.attachments.is_empty() && agreement.knows(&id);
@@ -240,13 +241,13 @@ impl Marketplace {
 
     pub(crate) fn dispatch(&mut self, to: &mut Responder, statement: AnyVerified) {
         let boarding_news = self.shared.rides.slot_with_boarding_news(&statement);
-        self.hand_over(to, statement);
+        self.deliver(to, statement);
         if let (Side::Rider(rider), Some(slot)) = (&mut self.side, boarding_news) {
             rider.deny_other_cars(&mut self.shared, slot);
         }
     }
 
-    fn hand_over(&mut self, to: &mut Responder, statement: AnyVerified) {
+    fn deliver(&mut self, to: &mut Responder, statement: AnyVerified) {
         let shared = &mut self.shared;
         match (&mut self.side, statement) {
             (Side::Driver(driver), AnyVerified::Status(status)) => {
@@ -268,9 +269,13 @@ impl Marketplace {
                 shared.rides_mut().on_opinion(to, &said.body().agreement_id, &said)
             }
             (_, AnyVerified::Note(note)) => {
-                let agreement = note.body().agreement_id;
-                if let Some(NoteContent::Passenger(_)) = shared.rides_mut().on_note(to, note) {
-                    self.follow_riders_word(&agreement);
+                let (agreement, issued) = (note.body().agreement_id, note.body().issued);
+                match (shared.rides_mut().on_note(to, note), &mut self.side) {
+                    (Some(NoteContent::Passenger(_)), _) => self.follow_riders_word(&agreement),
+                    (Some(NoteContent::Handover(handover)), Side::Rider(rider)) => {
+                        rider.on_nearer_car_named(shared, &agreement, handover, issued);
+                    }
+                    _ => {}
                 }
             }
             (Side::Driver(driver), statement) => match statement {

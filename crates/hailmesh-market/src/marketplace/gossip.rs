@@ -94,7 +94,7 @@ impl MarketMut<'_> {
 impl Driver {
     pub(crate) fn on_news(&mut self, shared: &mut MarketMut<'_>, news: impl IntoIterator<Item = News>) {
         shared.learn(news, |shared, news| match news {
-            News::Rider(booked) => self.on_rider_heard(shared.context, shared.estimator, booked),
+            News::Rider(_) => self.on_rider_heard(shared.context),
             News::Driver(booked) => shared.estimator.note_pace(booked, shared.context),
             _ => {}
         });

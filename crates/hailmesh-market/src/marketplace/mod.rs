@@ -7,6 +7,7 @@ mod catch_up;
 mod clock;
 mod coop;
 mod exchanges;
+mod fleet;
 mod gossip;
 mod mail;
 mod queries;
@@ -282,7 +283,7 @@ impl Marketplace {
                 shared.market_mut().located(point);
                 let place = *point.expose();
                 match side {
-                    Side::Driver(driver) => driver.on_fix(&mut shared.offers_mut(), place),
+                    Side::Driver(driver) => driver.on_fix(&mut shared.market_mut(), place),
                     Side::Rider(rider) => {
                         rider.here = Some(point);
                         rider.listen(&mut shared.offers_mut());

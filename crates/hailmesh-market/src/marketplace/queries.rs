@@ -55,6 +55,14 @@ impl Marketplace {
     /// One ride.
     #[must_use]
     pub fn ride(&self, ride: RideId, now: Timestamp) -> Option<RideView> {
+        let mut view = self.ride_without_actions(ride, now)?;
+        self.shared.view().add_actions(&mut view.details, ride, now);
+        Some(view)
+    }
+
+    /// One ride, for a reader that offers the user nothing to do. The actions take as long as all the rest.
+    #[must_use]
+    pub fn ride_without_actions(&self, ride: RideId, now: Timestamp) -> Option<RideView> {
         let mut view = self.shared.view().ride_view(ride, now)?;
         if let Side::Driver(driver) = &self.side
             && let Some((rider, wanted)) = driver.wanted(ride)

@@ -54,7 +54,13 @@ impl Marketplace {
         let side = match restored {
             Some(Side::Driver(mut driver)) => {
                 for slot in under_way {
-                    driver.expect_end(&mut shared.context, &mut shared.offers, &shared.rides, slot);
+                    driver.expect_end(
+                        &mut shared.context,
+                        &shared.peers,
+                        &mut shared.offers,
+                        &shared.rides,
+                        slot,
+                    );
                 }
                 driver.start(&mut shared, &keys);
                 Side::Driver(driver)
@@ -133,11 +139,13 @@ impl JournalKeys {
         let seq = |key: &KeyRecord| self.seqs.get(&key.key).copied().unwrap_or(0);
         if role == Role::Driver {
             let current = key_in_use(usable.clone())?;
-            for former in usable.filter(|key| key.key != current.key) {
+            let former_keys = usable.filter(|key| key.key != current.key);
+            for former in former_keys.clone() {
                 signing.keep_former_key(former.key, Arc::new(SigningKey::from_bytes(&former.secret.0)));
             }
             let shifts = Shifts::of(self.held.values());
-            let driver = Driver::restore(context, signing, rides, shifts, current, seq(current));
+            let mut driver = Driver::restore(context, signing, rides, shifts, current, seq(current));
+            former_keys.for_each(|former| driver.note_replaced(former.key, former.until));
             driver.take_over(signing);
             return Some(Side::Driver(Box::new(driver)));
         }

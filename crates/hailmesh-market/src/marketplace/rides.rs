@@ -25,6 +25,12 @@ impl Marketplace {
         rider.waits_for(ride)
     }
 
+    /// The [agreement](crate::RideView::agreement) of an open ride, without the cost of its view.
+    #[must_use]
+    pub fn agreement_of(&self, ride: RideId) -> Option<hailmesh_types::AgreementId> {
+        Some(self.shared.rides.agreement_of(ride)?.bound.agreement)
+    }
+
     /// The details of a ride; none when this node does not remember it, or has forgotten its statements.
     pub(super) fn details(&self, ride: RideId, now: Timestamp) -> Option<RideDetails> {
         let shared = &self.shared;
@@ -69,8 +75,7 @@ impl Marketplace {
         let may_change = |ride: RideId| {
             rides.agreement_of(ride).is_none_or(|it| it.ended.is_none() || it.takes_notes(now))
         };
-        let lists_it =
-            |ride| self.details(ride, now).is_some_and(|details| details.actions.contains(&action));
+        let lists_it = |ride| self.ride(ride, now).is_some_and(|view| view.details.actions.contains(&action));
         rides
             .iter()
             .rev()
@@ -125,6 +130,14 @@ impl Marketplace {
         }
         let prices = self.shared.coop.prices(agreement.request.body().class)?;
         Some(prices.periods.period_of(tariff, &prices.usual, priced_at)?.name().to_owned())
+    }
+
+    /// The earliest time at which a rider's node can have a verdict on the car of a ride, or can count that car as
+    /// silent, unless the ride changes. The time may be past.
+    #[must_use]
+    pub fn verdicts_hold_until(&self, ride: RideId) -> Option<Timestamp> {
+        let Side::Rider(rider) = &self.side else { return None };
+        rider.verdicts_hold_until(self.shared.view(), self.shared.rides.agreement_of(ride)?)
     }
 
     /// The ride that a record of the journal changes.

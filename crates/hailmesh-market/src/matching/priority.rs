@@ -1,16 +1,15 @@
 //! Which rider a car serves first (P5.17): the one with the least *weighted drive*.
 //!
-//! The nearest rider frees the car soonest. But if the nearest always won, those at the edge of a shortage would
-//! wait until they give up. So a drive weighs less the longer its rider has waited.
+//! The nearest rider frees the car soonest, so all riders together wait least if it wins.
 
 use hailmesh_types::Duration;
 
 use super::TOLD_DRIVE_STEP;
 
-/// After so long a wait, a drive weighs half. A shorter time serves more riders and lengthens the mean wait.
-const HALF_WEIGHT_WAIT: Duration = Duration::from_secs(150);
-/// Every drive counts as this much longer, so that waiting also orders the riders who are beside the car.
+/// The drive to a rider without a car counts as this much longer.
 const BASE_DRIVE: Duration = Duration::from_secs(30);
+/// The weight of the drive to a rider who changes its car, percent. That frees another car.
+const CHANGE_WEIGHT_PERCENT: u64 = 70;
 /// A driver believes a weighted drive down to this part of its own estimate, less what a cell hides.
 const CREDIBLE_DIVISOR: u32 = 3;
 const PICKUP_CELL_DRIVE: Duration = Duration::from_mins(2);
@@ -25,19 +24,17 @@ const NEARBY_DRIVE_MAX: Duration = Duration::from_secs(50);
 /// The maximum number of other nodes that delay a turn: they may not exist.
 const COUNTED_NODES_MAX: usize = 100;
 
-/// The weighted drive to a rider who has waited so long without a car, and needs one within `limit`.
-pub(crate) fn weighted_drive(drive: Duration, waited: Duration, limit: Duration) -> Duration {
-    let unaged = without_wait(drive);
-    let aged = ms(unaged) * ms(HALF_WEIGHT_WAIT) / (ms(HALF_WEIGHT_WAIT) + ms(waited));
-    // A drive that only just fits may be in vain, so it weighs up to twice as much.
-    let needed_percent = (ms(unaged) * 100 / ms(limit).max(1)).min(100);
-    let late_percent = needed_percent.pow(6) / 100_u64.pow(5);
-    time(aged * (100 + late_percent) / 100)
+/// The weighted drive to a rider who has no car, and needs one within `limit`.
+pub(crate) fn weighted_drive(drive: Duration, limit: Duration) -> Duration {
+    let plain = ms(drive.saturating_add(BASE_DRIVE));
+    // A drive that only just fits may be in vain, so it weighs up to four times as much.
+    let needed_percent = (plain * 100 / ms(limit).max(1)).min(100);
+    time(plain * (100 + 3 * needed_percent.pow(6) / 100_u64.pow(5)) / 100)
 }
 
-/// The weighted drive to a rider who has not waited.
-fn without_wait(drive: Duration) -> Duration {
-    drive.saturating_add(BASE_DRIVE)
+/// The weighted drive to a rider who would leave another car.
+pub(crate) fn weighted_change(drive: Duration) -> Duration {
+    time(ms(drive) * CHANGE_WEIGHT_PERCENT / 100)
 }
 
 /// A drive as one node tells it to another.
@@ -48,7 +45,7 @@ pub(crate) fn rounded(drive: Duration) -> Duration {
 /// The weighted drive that counts for a driver with this estimate of the drive.
 pub(crate) fn credible(told: Option<Duration>, drive: Duration) -> Duration {
     let least = drive.saturating_sub(PICKUP_CELL_DRIVE).as_millis() / CREDIBLE_DIVISOR;
-    told.map_or(without_wait(drive), |told| told.max(Duration::from_millis(least)))
+    told.map_or(drive.saturating_add(BASE_DRIVE), |told| told.max(Duration::from_millis(least)))
 }
 
 /// How long after a car has become free a rider asks it, among so many other riders.

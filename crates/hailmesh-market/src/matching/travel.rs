@@ -46,6 +46,12 @@ pub trait TravelTime: Send + Sync {
         self.drive(from, to)
     }
 
+    /// Whether that drive surely takes longer than `time`, before [`TravelTime::in_traffic`]. A router can often tell
+    /// this without finding the route. The answer may always be false.
+    fn is_beyond(&self, _class: Class, _from: Spot, _to: Spot, _time: Duration) -> bool {
+        false
+    }
+
     /// The length in metres and the time of a ride by road. Without them a ride is 1.3 times the great
     /// circle, in the time of [`TravelTime::drive`].
     fn ride(&self, _from: GeoPoint, _to: GeoPoint, _class: Class) -> Option<(u32, Duration)> {

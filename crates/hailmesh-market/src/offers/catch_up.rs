@@ -28,6 +28,8 @@ const INITIAL_OWN_SIDE_PEERS: usize = 2;
 const ANSWERING_PEERS_MIN: usize = 3;
 /// The longest pause between two rounds of questions.
 const PAUSE_MAX: Duration = Duration::from_mins(5);
+/// The shortest pause once all peers have been asked behind a relay, whose gossip brings every new offer.
+const RELAY_PAUSE_MIN: Duration = Duration::from_secs(30);
 /// No offer from farther away is near: an hour on a motorway, metres.
 const ANSWER_RANGE_M: f64 = 130_000.0;
 /// Further cars of one coarse cell come after all others.
@@ -157,7 +159,14 @@ impl Offers {
         let number = lacking.max(1);
         let next = catch_up.sources.iter().cycle().skip(catch_up.turn % catch_up.sources.len());
         let sources: Vec<PeerKey> = next.take(number).map(|source| source.peer).collect();
-        let pause = if lacking > 0 { INITIAL_PAUSE } else { catch_up.pause.saturating_mul(2).min(PAUSE_MAX) };
+        let doubled = catch_up.pause.saturating_mul(2).min(PAUSE_MAX);
+        let pause = if peers.link().has_relay() && number >= untried {
+            doubled.max(RELAY_PAUSE_MIN)
+        } else if lacking > 0 {
+            INITIAL_PAUSE
+        } else {
+            doubled
+        };
         (catch_up.turn, catch_up.pause) = (catch_up.turn + number, pause);
         for peer in sources.into_iter().take(peers.link().spare_room(context.now())) {
             peers.ask_near(peer, Near { side: context.own_side().other(), cell, skip: 0 }, context);
@@ -200,14 +209,14 @@ impl Offers {
 
     fn offers_near<O: Offer>(&self, near: &Near, context: &Context) -> Vec<Vec<u8>> {
         let own = self.own_offer.iter().filter(|_| near.side == context.own_side());
+        let centre = near.cell.centre();
         // Cars of one coarse cell come in a row, and all seem to stand in its middle. They must not hide the others.
         let nearest = |surplus: bool| {
             let mut row = (None, 0);
-            let centre = near.cell.centre();
             let in_range = self
                 .book
                 .nearest::<O>(centre, context.now())
-                .take_while(move |(booked, _)| booked.cell().centre().distance_m(centre) <= ANSWER_RANGE_M);
+                .take_while(|(_, away)| away.centre_m <= ANSWER_RANGE_M);
             in_range.filter(move |(booked, _)| {
                 let cell = booked.cell();
                 row = (Some(cell), if row.0 == Some(cell) { row.1 + 1 } else { 1 });
@@ -231,8 +240,8 @@ impl Offers {
         let revocations =
             revocations.map(|it| it.bytes()).filter(|it| near.skip == 0 && it.len() <= STATEMENT_BYTES_MAX);
         let live = own.chain(known).skip(near.skip.into());
-        let withdrawn =
-            self.listening.withdrawals.near(near.cell, context.now()).filter(|_| O::SIDE == Role::Driver);
+        let withdrawn = (O::SIDE == Role::Driver).then_some(&self.listening.withdrawals).into_iter();
+        let withdrawn = withdrawn.flat_map(|withdrawals| withdrawals.near(centre, context.now()));
         for bytes in revocations.chain(live).chain(withdrawn).take(NEAR_OFFERS_MAX) {
             let Some(left) = room.checked_sub(bytes.len() + LENGTH_BYTES_MAX) else { break };
             room = left;

@@ -3,7 +3,7 @@
 
 use std::collections::btree_map::Entry;
 
-use hailmesh_types::{Cell, GeoPoint, PeerKey, Resolution, Role};
+use hailmesh_types::{Cell, Duration, GeoPoint, PeerKey, Resolution, Role};
 use hailmesh_wire::{DriverOffer, Near, RiderOffer, Subject, Topic};
 
 use super::Offers;
@@ -87,6 +87,12 @@ impl Offers {
         if let Some(before) = before {
             context.out(Output::Unsubscribe(context.offer_topic(side, before)));
         }
+    }
+
+    /// Whether a busy node may leave its topics: a relay passes the gossip on, or enough other nodes do.
+    pub(crate) fn may_leave_topics(known_offers: usize, context: &Context, peers: &Peers) -> bool {
+        context.config().timers.listen_ahead != Duration::ZERO
+            && (peers.link().has_relay() || known_offers >= context.config().listen_crowd)
     }
 
     /// Leaves all topics of offers around this node.

@@ -27,7 +27,7 @@ use accusations::PendingEvidence;
 use state::Listening;
 
 /// Time between two searches for ended offers.
-const EXPIRY_PAUSE: Duration = Duration::from_secs(10);
+const EXPIRY_PAUSE: Duration = Duration::from_secs(30);
 /// Time between two clean-ups of the tables of admission and witness, milliseconds.
 const TIDY_EVERY_MS: u64 = 60_000;
 

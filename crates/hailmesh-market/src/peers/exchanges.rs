@@ -36,6 +36,8 @@ pub(crate) enum About {
         /// Whether the other side has said nothing since the agreement.
         is_unheard: bool,
     },
+    /// This node's position, for the other side of this slot.
+    Position(SlotRef),
     /// A POST of the letter about this slot, or else a FETCH.
     Mail(Option<SlotRef>),
     /// An empty frame, whose answer shows that this node has a signal.

@@ -1,6 +1,7 @@
 //! One bound slot and all statements about it.
 
-use std::sync::Arc;
+use std::any::Any;
+use std::sync::{Arc, OnceLock};
 
 use hailmesh_types::{
     Amount, Duration, GeoPoint, Hash, PeerKey, Private, PublicKey, Role, StatementId, Timestamp,
@@ -52,6 +53,21 @@ pub(crate) struct StoredStatement {
     pub(crate) id: StatementId,
     pub(crate) own: bool,
     pub(crate) bytes: Arc<[u8]>,
+    /// The `Signed` statement, once it has been read, if it is of a kind that most questions about a ride need.
+    read: OnceLock<Option<Arc<dyn Any + Send + Sync>>>,
+}
+
+impl StoredStatement {
+    pub(super) const fn new(kind: Kind, id: StatementId, own: bool, bytes: Arc<[u8]>) -> Self {
+        Self { kind, id, own, bytes, read: OnceLock::new() }
+    }
+}
+
+/// A STATUS has shown that both sides are in this state, and hold the same statements.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct InStep {
+    pub(super) state: RideState,
+    pub(super) at: Timestamp,
 }
 
 /// How a slot ended.
@@ -84,6 +100,8 @@ pub(crate) struct Agreement {
     /// None after a restart.
     pub(crate) right_code: Option<RightCode>,
     pub(crate) secrets: SortedMap<SecretPurpose, Private<Vec<u8>>>,
+    /// The pickup among those, decoded on first use.
+    pickup: OnceLock<Option<PickupPlace>>,
     pub(crate) firm_at: Option<Timestamp>,
     pub(crate) arrived_at: Option<Timestamp>,
     pub(crate) boarded_at: Option<Timestamp>,
@@ -95,6 +113,7 @@ pub(crate) struct Agreement {
     pub(crate) ended: Option<Ending>,
     /// When the other side was last heard.
     pub(crate) heard: Timestamp,
+    pub(super) in_step: Option<InStep>,
     /// It is left if it says nothing for so long after the ACK (P8.15).
     pub(crate) silence_max: Duration,
     pub(crate) eta: Option<Duration>,
@@ -131,6 +150,10 @@ pub(crate) struct Agreement {
     /// What follows from the notes: all about money, and the rider's last word on its passenger with the time of that.
     pub(crate) money: MoneyNotes,
     pub(crate) riders_word: Option<(PassengerState, Timestamp)>,
+    /// Whether the driver has named a nearer car (P37.2).
+    pub(crate) is_fee_waived: bool,
+    /// How many phrases and texts of the other side the journal has.
+    pub(crate) messages_heard: u8,
     /// Whether the user has been asked if the ride is over; false after a restart.
     pub(crate) has_asked_if_over: bool,
 }
@@ -158,6 +181,7 @@ impl Agreement {
         };
         Self {
             heard: bound.at,
+            in_step: None,
             silence_max: SILENCE_MAX,
             bound,
             addrs,
@@ -176,6 +200,7 @@ impl Agreement {
             was_elsewhere: false,
             absences: Absences::default(),
             secrets: SortedMap::new(),
+            pickup: OnceLock::new(),
             firm_at: None,
             arrived_at: None,
             boarded_at: None,
@@ -201,6 +226,8 @@ impl Agreement {
             has_warned_of_revocation: false,
             money: MoneyNotes::default(),
             riders_word: None,
+            is_fee_waived: false,
+            messages_heard: 0,
             has_asked_if_over: false,
         }
     }
@@ -288,7 +315,7 @@ impl Agreement {
             return None;
         }
         let bytes = Arc::clone(bytes);
-        self.statements.push(StoredStatement { kind, id, own, bytes: Arc::clone(&bytes) });
+        self.statements.push(StoredStatement::new(kind, id, own, Arc::clone(&bytes)));
         Some(Record::Statement { slot: self.slot(), kind, id, own, bytes })
     }
 
@@ -373,8 +400,11 @@ impl Agreement {
     }
 
     /// The exact pickup as opened to, or by, this node.
-    pub(crate) fn pickup(&self) -> Option<PickupPlace> {
-        PickupPlace::from_opening(&self.opening(SecretPurpose::Pickup)?).ok()
+    pub(crate) fn pickup(&self) -> Option<&PickupPlace> {
+        self.secrets.get(&SecretPurpose::Pickup)?;
+        self.pickup
+            .get_or_init(|| PickupPlace::from_opening(&self.opening(SecretPurpose::Pickup)?).ok())
+            .as_ref()
     }
 
     /// The car, as opened to, or by, this node.
@@ -498,8 +528,12 @@ pub(crate) fn opening_bytes(opening: &Opening) -> Vec<u8> {
 }
 
 /// A stored statement, whose signature was checked when it came in.
-pub(crate) fn decoded<T: Body>(stored: &StoredStatement) -> Option<Signed<T>> {
-    Signed::decode(Arc::clone(&stored.bytes)).ok()
+pub(crate) fn decoded<T: Body + Send + Sync + 'static>(stored: &StoredStatement) -> Option<Signed<T>> {
+    let decode = || Signed::<T>::decode(Arc::clone(&stored.bytes)).ok();
+    if stored.kind != T::KIND || !matches!(T::KIND, Kind::Void | Kind::Release | Kind::EnRoute) {
+        return decode();
+    }
+    stored.read.get_or_init(|| Some(Arc::new(decode()?))).as_ref()?.downcast_ref().cloned()
 }
 
 fn last_of<T: Body>(

@@ -1,8 +1,8 @@
 //! The [details](crate::RideView::details) of a ride. All of them follow from the present
 //! state, so each warning ends with its cause.
 
-use hailmesh_types::{Cell, Duration, Money, Private, Role, Timestamp};
-use hailmesh_wire::{BillParts, Complete, FareBasis, FareKind, RideState, Sum, tariff_of};
+use hailmesh_types::{AgreementId, Cell, Duration, Money, Private, Role, Timestamp};
+use hailmesh_wire::{BillParts, Complete, FareBasis, FareKind, HandoverCause, RideState, Sum, tariff_of};
 
 use super::RidesView;
 use super::agreement::{Agreement, decoded};
@@ -15,6 +15,7 @@ use super::position::CarArea;
 use super::possible::PossibleAction;
 use super::watch::WatchFacts;
 use crate::codes::{Objection, WaitsFor};
+use crate::handover::{BREAKDOWN_TIME, HandedTo};
 use crate::input::Origin;
 use crate::journal::RideId;
 use crate::matching::desk_pickup_at;
@@ -123,10 +124,17 @@ pub struct RideDetails {
     /// What a rider's program judges the car by.
     #[doc(hidden)]
     pub watch: WatchFacts,
+    /// Why a fleet has handed the ride to this car, and the agreement with the car before (P37).
+    pub replaces: Option<(HandoverCause, AgreementId)>,
+    /// The car that a rider's next search has to ask.
+    #[doc(hidden)]
+    pub handed_to: Option<HandedTo>,
+    /// How many messages the other side has sent, until they are erased.
+    pub messages_heard: u8,
 }
 
 impl RidesView<'_> {
-    /// The details of a ride that need neither the driver nor the rider.
+    /// The details of a ride that need neither the driver nor the rider, without its actions.
     pub(crate) fn details(&self, ride: RideId, now: Timestamp) -> Option<RideDetails> {
         let entry = self.rides.by_id.get(&ride)?;
         let agreement = match entry.slot {
@@ -138,14 +146,16 @@ impl RidesView<'_> {
         details.is_refused = refusal.is_some();
         details.refused_until = refusal.filter(|refusal| refusal.is_told).map(|refusal| refusal.until);
         let is_searching = entry.role == Role::Rider && entry.state == RideState::Requested;
-        details.actions = match agreement {
-            _ if is_searching => vec![PossibleAction::Cancel],
-            Some(agreement) => self.possible_actions(now, agreement),
-            None => Vec::new(),
-        };
         let Some(agreement) = agreement else { return Some(details) };
-        details.other_cars = self.other_cars(now, agreement, is_searching);
+        details.other_cars = self.other_cars(agreement, is_searching);
         details.is_overdue = self.is_overdue(now, agreement);
+        if entry.role == Role::Rider {
+            details.replaces.take_if(|(_, before)| self.rides.slot_by_agreement(before).is_none());
+            details.handed_to = agreement
+                .ended
+                .filter(|end| now < end.at + BREAKDOWN_TIME)
+                .and_then(|_| agreement.handed_to());
+        }
         (details.car_area, details.is_at_pickup) = (agreement.car_area(), self.is_at_pickup(agreement));
         details.is_finishing_another_ride = self.rides.is_finishing_another(agreement, self.context);
         details.is_undelivered = self.rides.outbox.holds_row_of(agreement.bound.slot);
@@ -162,6 +172,31 @@ impl RidesView<'_> {
             .filter(|before| before.is_firm() && !before.has_standing_bill() && agreement.ended.is_none())
             .map(|before| self.rides.name_of(before.bound.ride));
         Some(details)
+    }
+
+    /// Adds what the user can do about a ride, and about each of its other cars.
+    pub(crate) fn add_actions(&self, details: &mut RideDetails, ride: RideId, now: Timestamp) {
+        use PossibleAction::{Accept, Cancel, ConfirmBoarding, Correct, Decline, DenyBoarding};
+        let agreement = self.rides.agreement_of(ride);
+        if self
+            .rides
+            .get(&ride)
+            .is_some_and(|entry| entry.role == Role::Rider && entry.state == RideState::Requested)
+        {
+            details.actions = vec![Cancel];
+        } else if let Some(agreement) = agreement {
+            details.actions = self.possible_actions(now, agreement);
+        }
+        for car in agreement.into_iter().flat_map(|shown| self.rides.cars_beside(shown.slot())) {
+            if let Some(other) =
+                details.other_cars.iter_mut().find(|other| other.agreement == car.bound.agreement)
+            {
+                other.actions = self.possible_actions(now, car);
+                other.actions.retain(|action| {
+                    matches!(action, Accept | ConfirmBoarding | Correct | Decline | DenyBoarding)
+                });
+            }
+        }
     }
 
     /// Adds until when a rider can cancel for free, and what it has against the bill.
@@ -227,6 +262,8 @@ impl Agreement {
                 && !self.is_fare_signed()
                 && !self.has_conceded_fare(),
             is_code_mistyped: self.is_code_mistyped(),
+            replaces: self.accept.body().ext.replaced(),
+            messages_heard: self.messages_heard,
             settled,
             declined_bills,
             unsigned_bill: self

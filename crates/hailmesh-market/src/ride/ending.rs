@@ -2,7 +2,7 @@
 
 use hailmesh_types::{Amount, Duration, Money, Role, StatementId, Timestamp};
 use hailmesh_wire::{
-    EndReason, Extensions, Kind, NoShow, Outcome, Release, RideState, Void, cancel_fee, tariff_of,
+    EndReason, Extensions, Handover, Kind, NoShow, Outcome, Release, RideState, Void, cancel_fee, tariff_of,
 };
 
 use super::agreement::{Agreement, Ending, decoded};
@@ -11,6 +11,7 @@ use super::possible::PossibleAction;
 use super::{MarketMut, Rides, RidesMut, RidesView};
 use crate::codes::{Reason, Refusal};
 use crate::context::Context;
+use crate::handover::HandedTo;
 use crate::journal::{Record, RideId, SlotRef};
 use crate::matching::{Spot, desk_pickup_at};
 use crate::timers::Timer;
@@ -27,15 +28,26 @@ pub(crate) struct EndingTerms {
     pub(crate) reason: EndReason,
     pub(crate) fee: Amount,
     pub(crate) ref_id: Option<StatementId>,
+    pub(crate) handover: Option<Handover>,
 }
 
 impl Default for EndingTerms {
     fn default() -> Self {
-        Self { reason: EndReason::User, fee: Amount::ZERO, ref_id: None }
+        Self { reason: EndReason::User, fee: Amount::ZERO, ref_id: None, handover: None }
     }
 }
 
 impl Agreement {
+    /// The car to which the driver's VOID hands this ride (P37.2).
+    pub(crate) fn handed_to(&self) -> Option<HandedTo> {
+        let void = self.void().filter(|void| void.body().outcome == Outcome::DriverCancelled)?;
+        Some(self.handed_by(void.body().ext.handover()?))
+    }
+
+    pub(crate) const fn handed_by(&self, handover: Handover) -> HandedTo {
+        HandedTo { handover, fare: Money { amount: self.bound.fare, currency: self.bound.currency } }
+    }
+
     /// Whether the slot was closed without an end statement, because its key was lost (P16.3). The ride may have gone on in
     /// a part of the journal that is lost too.
     pub(super) fn is_ending_unknown(&self) -> bool {
@@ -160,6 +172,7 @@ impl RidesView<'_> {
         let is_gone =
             agreement.overdue_at().is_some_and(|at| now >= at) && !self.peers.is_connected(&agreement.peer());
         if is_gone
+            || agreement.is_fee_waived
             || agreement.is_abandoned(now)
             || agreement.runs_on_word()
             || self.rides.is_finishing_another(agreement, self.context)
@@ -282,6 +295,6 @@ impl RidesMut<'_> {
         );
         records.extend(self.queue(slot, Kind::NoShow, id, no_show.bytes(), now));
         self.context.persist(records);
-        Ok((slot, EndingTerms { reason: EndReason::Late, fee, ref_id: Some(id) }))
+        Ok((slot, EndingTerms { reason: EndReason::Late, fee, ref_id: Some(id), ..EndingTerms::default() }))
     }
 }

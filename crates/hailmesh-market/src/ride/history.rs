@@ -65,7 +65,7 @@ impl StoredRide {
         let Some(agreement) = shown.cloned() else { return Ok(None) };
         entry.show_car(&agreement);
         let others = cars.iter().filter(|car| car.firm_at.is_some() && car.slot() != agreement.slot());
-        let other_cars = others.map(|car| car.as_other_car(Vec::new())).collect();
+        let other_cars = others.map(|car| car.as_other_car()).collect();
         Ok(Some(Self { ride, entry, agreement, other_cars }))
     }
 
@@ -182,7 +182,7 @@ pub(crate) fn add_to_draft(drafts: &mut BTreeMap<SlotRef, Draft>, record: Record
             drafts.entry(slot).or_default().ended = Some(Ending { outcome, shown, proof, at });
         }
         Record::Statement { slot, kind, id, own, bytes } => {
-            let stored = StoredStatement { kind, id, own, bytes };
+            let stored = StoredStatement::new(kind, id, own, bytes);
             drafts.entry(slot).or_default().statements.push(stored);
         }
         Record::Secret { slot, purpose, bytes } => {
@@ -232,7 +232,7 @@ pub(crate) fn restore_agreement(
     if agreement.role() == Role::Driver
         && let Some(place) = agreement.pickup()
     {
-        agreement.addrs = place.addrs;
+        agreement.addrs = place.addrs.clone();
     }
     Ok((agreement, draft.steps))
 }

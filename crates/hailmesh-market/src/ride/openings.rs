@@ -125,7 +125,7 @@ impl Rides {
             records.push(agreement.keep(purpose, opening_bytes(opening)));
             agreement.has_new_place |= matches!(purpose, SecretPurpose::Pickup | SecretPurpose::Drop);
             if let Some(place) = agreement.pickup().filter(|_| purpose == SecretPurpose::Pickup) {
-                agreement.addrs = place.addrs;
+                agreement.addrs = place.addrs.clone();
                 context.set_timer(Timer::EnRoute(slot), context.now());
                 context.set_timer(Timer::Status(slot), context.now() + context.config().timers.status);
             }

@@ -1,6 +1,6 @@
 //! The cars of one ride. A rider's node may change its car, and the passenger may then turn out to sit in an earlier one.
 
-use hailmesh_types::{AgreementId, Private, Role, Timestamp};
+use hailmesh_types::{AgreementId, Private, Role};
 use hailmesh_wire::{RideAccount, RideState, VehicleCard};
 
 use super::Step;
@@ -46,7 +46,7 @@ pub(super) fn car_with_passenger<'a>(cars: impl Iterator<Item = &'a Agreement>) 
 }
 
 impl Agreement {
-    pub(super) fn as_other_car(&self, actions: Vec<PossibleAction>) -> OtherCar {
+    pub(super) fn as_other_car(&self) -> OtherCar {
         OtherCar {
             agreement: self.bound.agreement,
             name: self.bound.request.spoken(),
@@ -56,7 +56,7 @@ impl Agreement {
             fare: self.fare_shown(),
             account: self.account(),
             corrections: self.corrections_shown(),
-            actions,
+            actions: Vec::new(),
         }
     }
 }
@@ -112,17 +112,9 @@ impl Rides {
 
 impl RidesView<'_> {
     /// The firm cars of a ride that it does not show. A search shows none.
-    pub(super) fn other_cars(&self, now: Timestamp, shown: &Agreement, is_searching: bool) -> Vec<OtherCar> {
-        use PossibleAction::{Accept, ConfirmBoarding, Correct, Decline, DenyBoarding};
+    pub(super) fn other_cars(&self, shown: &Agreement, is_searching: bool) -> Vec<OtherCar> {
         let is_other =
             |car: &&Agreement| car.firm_at.is_some() && (is_searching || car.slot() != shown.slot());
-        let describe = |car: &Agreement| {
-            let mut actions = self.possible_actions(now, car);
-            actions.retain(|action| {
-                matches!(action, Accept | ConfirmBoarding | Correct | Decline | DenyBoarding)
-            });
-            car.as_other_car(actions)
-        };
-        self.rides.cars_beside(shown.slot()).filter(is_other).map(describe).collect()
+        self.rides.cars_beside(shown.slot()).filter(is_other).map(Agreement::as_other_car).collect()
     }
 }

@@ -13,7 +13,7 @@ use crate::journal::SlotRef;
 const OVERDUE_MARGIN: Duration = Duration::from_mins(2);
 /// The delay that traffic explains while both nodes answer, beside half of the ride's time.
 const TRAFFIC_DELAY_MAX: Duration = Duration::from_mins(10);
-/// Maximum time for which an order or a booking waits for a person to end an overdue ride.
+/// Maximum time for which a program's order or a booking waits for a person to end an overdue ride.
 const OVERDUE_RIDE_MAX: Duration = Duration::from_hours(6);
 
 impl Agreement {
@@ -24,8 +24,17 @@ impl Agreement {
 
     /// Whether a rider's ride must be over, although neither person has ended it.
     pub(crate) fn is_abandoned(&self, now: Timestamp) -> bool {
-        let is_driver_gone = now > self.heard + self.ride_time() + DRIVERS_END_TIMEOUT;
-        self.overdue_at().is_some_and(|at| is_driver_gone || now > at + OVERDUE_RIDE_MAX)
+        self.abandoned_after().is_some_and(|at| now > at)
+    }
+
+    /// The time after which that holds, unless the driver is heard again.
+    pub(crate) fn abandoned_after(&self) -> Option<Timestamp> {
+        self.overdue_at().map(|at| self.driver_gone_after().min(at + OVERDUE_RIDE_MAX))
+    }
+
+    /// The time after which a silent driver will not end the ride any more.
+    pub(super) fn driver_gone_after(&self) -> Timestamp {
+        self.heard + self.ride_time() + DRIVERS_END_TIMEOUT
     }
 
     /// Whether a trip without a bill has lasted so long that the driver has probably forgotten to finish it.

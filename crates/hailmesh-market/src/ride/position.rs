@@ -198,7 +198,7 @@ impl RidesView<'_> {
     /// Whether a rider may see the car there. Anybody can book it, and where its shift begins its driver
     /// may live (P14.9). The way of an earlier passenger stays hidden, too (P34.6).
     pub(crate) fn is_shown(&self, agreement: &Agreement, car: GeoPoint) -> bool {
-        let is_near = |place: PickupPlace| place.point.distance_m(car) < IN_SIGHT_M;
+        let is_near = |place: &PickupPlace| place.point.distance_m(car) < IN_SIGHT_M;
         let is_start = self.whereabouts.hidden_cells().contains(&Cell::at(car, START_RESOLUTION));
         let is_private = is_start && !agreement.pickup().is_some_and(is_near)
             || self.rides.hides_drop_off(agreement, self.context);
@@ -307,7 +307,8 @@ impl MarketMut<'_> {
                 self.rides_mut().note_motion(slot, point.0);
                 self.rides_mut().begin_waiting_if_there(slot);
                 if !is_first && let Some(pickup) = self.rides.agreement(&slot).and_then(Agreement::pickup) {
-                    self.rides_mut().follow_wait(slot, pickup.point.distance_m(point.0));
+                    let away_m = pickup.point.distance_m(point.0);
+                    self.rides_mut().follow_wait(slot, away_m);
                 }
             }
         }
@@ -413,7 +414,7 @@ impl RidesMut<'_> {
             (*news.point.expose(), if is_hidden { HIDDEN_ACCURACY_M } else { ACCURACY_M });
         let position = Position { agreement_id, point, heading: 0, speed: 0, accuracy, time: news.at };
         let frame = Frame::new(FrameContent::Position(position));
-        self.peers.send(&mut Responder::none(), peer, Vec::new(), frame, About::Once, self.context);
+        self.peers.send(&mut Responder::none(), peer, Vec::new(), frame, About::Position(slot), self.context);
     }
 
     /// The other side has sent its position.
@@ -446,7 +447,7 @@ impl RidesMut<'_> {
         let drive_max = if is_car { self.view().next_drive_max(agreement, fix) } else { agreement.drive_max };
         let agreement = self.rides.agreements.get_mut(&slot)?;
         // A car that was not there at its ARRIVED comes later: it drives there, and does not jump.
-        let is_in_sight = |place: PickupPlace| place.point.distance_m(fix.point.0) < IN_SIGHT_M;
+        let is_in_sight = |place: &PickupPlace| place.point.distance_m(fix.point.0) < IN_SIGHT_M;
         let has_come = agreement.elsewhere_m.is_some()
             && agreement.elsewhere(self.context.now()).is_none()
             && agreement.pickup().is_some_and(is_in_sight);
@@ -458,7 +459,7 @@ impl RidesMut<'_> {
         let ride = agreement.bound.ride;
         if is_car {
             // A car in sight of the pickup never hides.
-            let away_m = |pickup: PickupPlace| {
+            let away_m = |pickup: &PickupPlace| {
                 if is_hidden { IN_SIGHT_M } else { pickup.point.distance_m(fix.point.0) }
             };
             if let Some(away_m) = agreement.pickup().map(away_m) {

@@ -1,5 +1,7 @@
 //! STATUS: what each side knows of an agreement, and what it lacks (P8.8).
 
+use std::sync::Arc;
+
 use hailmesh_types::{Duration, Role, StatementId, Timestamp};
 use hailmesh_wire::{
     Attachment, Extensions, Fault, Frame, Kind, RejectReason, RideState, Status, StatusEntry, Verified,
@@ -53,6 +55,13 @@ impl Rides {
         }
     }
 
+    /// The other side has taken a position of this ride.
+    pub(crate) fn note_position_taken(&mut self, slot: SlotRef, context: &Context) {
+        if let Some(agreement) = self.agreements.get_mut(&slot).filter(|agreement| agreement.is_firm()) {
+            agreement.heard = context.now();
+        }
+    }
+
     /// Takes from the outbox what the other side has, and sends again what it lacks.
     fn take_status(
         &mut self,
@@ -67,20 +76,15 @@ impl Rides {
         if agreement.role() == Role::Rider {
             agreement.motion.told = TimeExtension::Standstill.read(&status.body().ext).unwrap_or_default();
         }
-        // One exchange shows both sides that the other is there, so a rider on board who lacks nothing only answers.
-        if agreement.role() == Role::Rider
-            && status.body().reply_to.is_none()
-            && [agreement.state(), entry.state] == [RideState::InProgress; 2]
-            && agreement.knows(&entry.own_last)
-        {
-            let period = context.config().timers.status;
-            context.set_timer(Timer::Status(slot), context.now() + period + period.half());
-        }
-        let own: Vec<(StatementId, Vec<u8>, Kind)> = agreement
+        let own: Vec<(StatementId, Arc<[u8]>, Kind)> = agreement
             .own_statements()
-            .map(|stored| (stored.id, stored.bytes.to_vec(), stored.kind))
+            .map(|stored| (stored.id, Arc::clone(&stored.bytes), stored.kind))
             .collect();
         let delivered = entry.heard_last.and_then(|last| own.iter().position(|(id, _, _)| *id == last));
+        let is_level = entry.state == agreement.phase
+            && agreement.knows(&entry.own_last)
+            && delivered.is_some_and(|last| last + 1 == own.len());
+        agreement.note_step(is_level, status.body().reply_to.is_some(), context.now());
         // P9.7: a STATUS that names our ARRIVED is worth keeping.
         let arrived =
             delivered.is_some_and(|last| own[..=last].iter().any(|(_, _, kind)| *kind == Kind::Arrived));
@@ -100,7 +104,7 @@ impl Rides {
         // A driver sends a HOLD_LAPSED only to a rider that asks (P6.10): STATUS does ask.
         let lacks =
             own.into_iter().enumerate().filter(|(at, (id, _, _))| *at >= lacking || self.outbox.contains(id));
-        attached.extend(lacks.map(|(_, (_, bytes, _))| bytes));
+        attached.extend(lacks.map(|(_, (_, bytes, _))| bytes.to_vec()));
     }
 }
 
@@ -158,6 +162,12 @@ impl RidesMut<'_> {
             return;
         };
         let periods = self.context.config().timers;
+        let is_quiet = |until: &Timestamp| now < *until && self.peers.is_connected(&agreement.peer());
+        if let Some(until) = agreement.quiet_until(&periods).filter(is_quiet) {
+            // Until the pickup, this timer also makes both sides judge the car's progress.
+            let next = if agreement.is_in_progress() { until } else { now + periods.status };
+            return self.context.set_timer(Timer::Status(slot), next);
+        }
         let silent = self.view().is_out_of_reach(now, agreement);
         let (ride, peer, addrs) = (agreement.bound.ride, agreement.peer(), agreement.addrs.clone());
         let next = match agreement.role() {

@@ -37,6 +37,8 @@ pub struct WatchFacts {
     pub standstill: Duration,
     /// See `standstill`.
     pub overdue: Duration,
+    /// Whether the driver has been silent for far longer than the trip should take.
+    pub is_driver_gone: bool,
     /// Whether the rider has left the ride, and its driver has yet to say how it ended.
     pub awaits_driver: bool,
     /// Whether the node has lost the ride's key, so that its driver was never told of the end (P11.8).
@@ -83,6 +85,7 @@ impl RidesView<'_> {
             verdict_after_deadline,
             standstill: stall.map_or(Duration::ZERO, |stall| stall.standstill),
             overdue: stall.map_or(Duration::ZERO, |stall| stall.overdue),
+            is_driver_gone: now > agreement.driver_gone_after(),
             awaits_driver: agreement.awaits_void_until().is_some_and(|until| now < until),
             is_key_lost: agreement.awaits_void_until().is_some() && agreement.own_end().is_none(),
             is_wrong_passenger: agreement.is_wrong_passenger(),

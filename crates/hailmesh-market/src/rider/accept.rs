@@ -63,6 +63,12 @@ impl Search {
         if !shared.has_room() {
             return Err("node halted");
         }
+        if !self.may_take(accept.signer(), shared.context.now()) {
+            return Err("another car");
+        }
+        if self.handed_to(shared.context.now()).is_some_and(|handed| body.fare > handed.fare.amount) {
+            return Err("a fare above the agreed one");
+        }
         if body.offer_id != request.offer_id || body.offer_id != offer.id() {
             return Err("another offer");
         }
@@ -424,6 +430,7 @@ impl Rider {
         shared.context.set_timer(Timer::Status(slot), now + silence.half());
         shared.rides_mut().begin_sharing();
         let before = self.searches.get_mut(&ride).and_then(|search| {
+            search.order.handed_to = None;
             search.order.allows_taximeter &= is_by_taximeter || !search.order.asks_about_taximeter;
             search.note_firm(&shared.context, &mut shared.rides, ride, known)
         });
@@ -434,7 +441,10 @@ impl Rider {
         shared.rides.warn_of_unseen_stops(slot, &mut shared.context);
         self.experience.standings.answered(ack.signer());
         // The rider may have learned of a nearer car since it asked this one.
-        if self.leavable(shared.view(), ride).is_some() {
+        if let Some(car) = self.leavable(shared.view(), ride)
+            && let Some(search) = self.searches.get_mut(&ride)
+        {
+            search.change_within = car.within;
             shared.context.wake_search(ride, now + silence.half());
         }
         self.leave_if_firm(&mut shared.offers_mut());

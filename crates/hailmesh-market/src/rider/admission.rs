@@ -6,7 +6,7 @@ use hailmesh_types::{Duration, Money, PublicKey, Role, Timestamp};
 use hailmesh_wire::DriverOffer;
 use itertools::Itertools as _;
 
-use super::choice::{Evaluation, Ranked, Survey, drive_to_ask_max, longest_drive};
+use super::choice::{Evaluation, Ranked, Survey, longest_drive};
 use super::conduct::{Neighbourhood, neighbourhood};
 use super::drives::Drives;
 use crate::book::BookedDriver;
@@ -65,19 +65,28 @@ impl Evaluation<'_> {
                 .filter_map(|(car, drives)| Some((car.offered(offered)?, drives)))
                 .collect();
         }
+        let capped = |fare: Option<Money>| match fare.zip(self.handed_fare()) {
+            Some((fare, old)) if fare.currency == old.currency && fare.amount > old.amount => Some(old),
+            _ => fare,
+        };
         let ranked = cars.into_iter().map(|(car, [least_drive, drive])| Ranked {
             drive,
             least_drive,
             penalty: busy_car_penalty(&car.booked, drive, self.now),
             is_connected: self.shared.peers.is_connected(&car.booked.key().to_peer_key()),
             booked: car.booked,
-            fare: car.fare,
-            fare_ms: car.fare.and_then(|fare| self.fare_ms(fare)).unwrap_or(0),
+            fare: capped(car.fare),
+            fare_ms: capped(car.fare).and_then(|fare| self.fare_ms(fare)).unwrap_or(0),
             rule_ms: 0,
             due: self.now,
             is_first: false,
         });
         Survey { ranked: ranked.collect(), explain, ..Survey::default() }
+    }
+
+    /// The fare that holds with the car to which the ride was handed.
+    pub(super) fn handed_fare(&self) -> Option<Money> {
+        Some(self.search?.handed_to(self.now)?.fare)
     }
 
     fn want(&self) -> DriverWant {
@@ -88,7 +97,7 @@ impl Evaluation<'_> {
             class: Some(request.class),
             seats: request.party,
             features: request.features,
-            max_fare: request.max_fare.filter(|_| !self.is_priced_apart()),
+            max_fare: request.max_fare.filter(|_| !self.is_priced_apart() && self.handed_fare().is_none()),
             hour_value: config.hour_value,
             dist_m: Some(dist_m),
             ride_time: Some(ride_time),
@@ -109,10 +118,11 @@ impl Evaluation<'_> {
         let hailed = shared.coop.hailed_by(order);
         let unasked = LazyCell::new(|| Drives::new(request, now));
         let estimates = search.map_or_else(|| &*unasked, |search| &search.drives);
+        let range = longest_drive(shared.context, now, request, search);
         let examined = RefCell::new(Vec::new());
         let exclude = |key: &PublicKey| {
             let car = shared.offers.book().driver(key)?;
-            let is_other = hailed.is_some() && car.identity() != hailed.as_ref();
+            let is_other = hailed.is_some() && car.identity() != hailed.as_ref() || !order.allows(key);
             if is_other || search.is_some_and(|search| search.leaves_alone(car, now)) {
                 return Some(Exclusion::Busy);
             }
@@ -122,9 +132,15 @@ impl Evaluation<'_> {
             if !shunned.is_empty() && shunned.contains(&neighbourhood(car)) {
                 return Some(Exclusion::Unreachable);
             }
+            if let Some(why) = self.barred(car) {
+                return Some(why);
+            }
+            if estimates.is_out_of_range(shared, car, range) {
+                return Some(Exclusion::TooFar);
+            }
             let drives = estimates.of(shared, car);
             examined.borrow_mut().push((*key, drives));
-            self.barred(car).or_else(|| self.is_too_far(car, drives, estimates).then_some(Exclusion::TooFar))
+            self.is_too_far(car, drives, estimates).then_some(Exclusion::TooFar)
         };
         let limit = view_size(shared.offers, now, request)
             .max(VIEW_MAX << search.map_or(0, |search| search.escalation(now)));
@@ -163,21 +179,13 @@ impl Evaluation<'_> {
 
     pub(super) fn is_too_far(&self, car: &BookedDriver, drives: [Duration; 2], estimates: &Drives) -> bool {
         let Self { shared, now, order, search, .. } = *self;
-        let request = &order;
+        let limit = longest_drive(shared.context, now, order, search);
         let [least, drive] = estimates.wait_for_limit(car, drives[1], now).map_or(drives, |wait| [wait; 2]);
         let delay = Duration::from_millis(drive.as_millis() / BUSY_CAR_DELAY_DIVISOR);
-        if !car.is_free() && drive.saturating_add(delay) > longest_drive(shared.context, now, request, search)
-        {
-            return true;
-        }
-        let is_told_far =
-            drive > longest_drive(shared.context, now, request, search) && estimates.told(car).is_some();
-        let was_late =
-            request.pickup_within.is_some() && search.is_some_and(|search| search.wait.is_late(car.cell()));
-        least > drive_to_ask_max(shared.context, shared.estimator, now, request, search)
+        least > limit
             || drive >= DRIVE_MAX
-            || is_told_far
-            || was_late
+            || drive > limit && estimates.told(car).is_some()
+            || !car.is_free() && drive.saturating_add(delay) > limit
     }
 
     /// A fare as time. For a currency outside the table, the user's limit shows its value.

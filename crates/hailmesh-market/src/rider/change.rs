@@ -7,16 +7,15 @@
 //! The nearer car may be false. If it does not come, or the user disputes it, the rider changes back in the same way,
 //! to the nearest of the cars that it has left.
 
-use hailmesh_types::{Amount, Duration, Money, PublicKey};
+use hailmesh_types::{Amount, Duration, Money, PublicKey, Resolution};
 use hailmesh_wire::{Accept, EndReason, Outcome, RideState, Verified, tariff_of};
 
 use super::certificates::Certificates;
 use super::choice::{Experience, Ranked, Survey, rank};
-use super::leaving::{GAIN_MIN, Progress, ReplaceableCar, told_drive};
+use super::leaving::{Progress, ReplaceableCar, told_drive};
 use super::planner::ANSWER_TIME;
 use super::rule::added_cost_ms;
-use super::search::{CHANGES_MAX, Search};
-use super::wait::Wait;
+use super::search::{FAILED_CHANGES_MAX, Search};
 use super::{Asked, Rider};
 use crate::action::Response;
 use crate::book::BookedDriver;
@@ -33,6 +32,8 @@ use crate::trust::certificates::Level;
 
 /// The nearest topics (P13.2) have the cars within this drive.
 const NEAR_TOPICS_DRIVE_MAX: Duration = Duration::from_mins(3);
+/// What a change to a car that hides its place has to save besides. That car may be farther than the one it replaces.
+const HIDDEN_CAR_DOUBT: Duration = Duration::from_secs(15);
 
 impl ReplaceableCar {
     /// Whether the cars that could replace this one are beside the rider.
@@ -65,7 +66,7 @@ impl Search {
         let [_, most] = agreed
             .seen
             .map_or_else(|| range(agreed.offer.body().cell), |seen| drive(Spot::Point(seen.point.0)));
-        least > most.saturating_add(GAIN_MIN).saturating_add(busy_time(agreed.offer.body(), context.now()))
+        least > most.saturating_add(ETA_STEP).saturating_add(busy_time(agreed.offer.body(), context.now()))
     }
 }
 
@@ -86,12 +87,17 @@ impl Change<'_> {
         // A driver who decides is asked only if leaving is still free when the answer comes.
         let has_time =
             || !other.is_human() || shared.fee_to_cancel(now + ANSWER_TIME, agreed) == Amount::ZERO;
-        // A sure car is not left for one that may not come.
+        // A sure car is not left for one that may not come. A failing car is not sure.
         let level =
             shared.offers.book().driver(&agreed.counterparty()).map_or(Level::L0, |booked| booked.level);
-        let is_trusted = other.booked.level >= level && !self.experience.standings.is_poor(now, key);
-        car.is_beaten_by(other.drive)
-            && *key != agreed.counterparty()
+        let is_trusted =
+            (other.booked.level >= level || car.is_failing()) && !self.experience.standings.is_poor(now, key);
+        let is_hidden = other.booked.cell().resolution() < Resolution::DRIVER && !car.is_failing();
+        car.is_beaten_by(other.drive.saturating_add(if is_hidden {
+            HIDDEN_CAR_DOUBT
+        } else {
+            Duration::ZERO
+        })) && *key != agreed.counterparty()
             && is_trusted
             && has_time()
             && self.cost_by_rule(other).is_none_or(|most| other.cost() <= most)
@@ -130,14 +136,15 @@ impl Change<'_> {
 }
 
 impl Rider {
-    /// Looks for another car, also a far one, while the car of this slot is failing.
+    /// Judges the car of this slot again. While it is failing, the rider looks for another, also a far one.
     pub(crate) fn replace_if_failing(&mut self, shared: &mut Shared, slot: SlotRef) {
         let Some(ride) = self.ride_of_key(&slot.key) else { return };
-        let is_failing = self.leavable(shared.view(), ride).is_some_and(|car| car.is_failing());
+        let car = self.leavable(shared.view(), ride);
         let Some(search) = self.searches.get_mut(&ride).filter(|search| search.stage.is_agreed()) else {
             return;
         };
-        if !is_failing {
+        search.change_within = car.as_ref().and_then(|car| car.within);
+        if !car.is_some_and(|car| car.is_failing() || car.is_handed_over) {
             (search.need, search.dearer_car) = (None, None);
             return;
         }
@@ -165,13 +172,11 @@ impl Rider {
             let certificates = order.desk.as_ref().map(|desk| {
                 Certificates::issue(&mut shared.context, &shared.signing, &desk.issuer, slot.key)
             });
-            let wait = Wait::after(None, order.from, shared.context.now());
             let mut search = Search::new(
                 ride,
                 slot.key,
                 order,
                 certificates.unwrap_or_default(),
-                wait,
                 &shared.context.config().timers,
                 shared.context.now(),
             );
@@ -199,17 +204,14 @@ impl Rider {
     }
 
     /// A driver's offer came in while another car is on its way.
-    pub(super) fn on_nearer_heard(
-        &self,
-        shared: &mut RidesMut<'_>,
-        ride: RideId,
-        booked: &BookedDriver,
-        drive: Duration,
-    ) {
-        if self.leavable(shared.view(), ride).is_some_and(|car| car.is_beaten_by(drive))
-            && let Some(search) = self.searches.get(&ride)
-        {
-            shared.context.wake_search(ride, search.turn_with(shared.context, booked, drive));
+    pub(super) fn on_nearer_heard(&self, shared: &mut RidesMut<'_>, search: &Search, booked: &BookedDriver) {
+        let Some(within) = search.change_within else { return };
+        if search.drives.is_beyond(shared.view(), booked, within) {
+            return;
+        }
+        let [_, drive] = search.drives.of(shared.view(), booked);
+        if drive <= within {
+            shared.context.wake_search(search.ride, search.turn_with(shared.context, booked, drive));
         }
     }
 
@@ -223,6 +225,9 @@ impl Rider {
         let mut survey = search.rank_drivers(shared, &self.experience);
         let is_left =
             |other: &Ranked| search.left_cars.contains(other.booked.key()) && other.booked.is_free();
+        if car.is_handed_over {
+            return Some(Survey { change_limit: car.within, ..survey });
+        }
         let goes_back = car.seems_false && survey.ranked.iter().any(is_left);
         survey.ranked.retain(|other| {
             if goes_back { is_left(other) } else { change.is_sooner(other) && change.is_affordable(other) }
@@ -281,11 +286,14 @@ impl Rider {
             if let Some(drive) = shared.view().eta_left(now, left) {
                 search.drives.note_told(driver, left.offer.body(), told_drive(drive, left), now);
             }
-            search.changes += 1;
+            let has_failed = is_failing || left.has_own_dispute();
+            search.failed_changes += usize::from(has_failed && search.has_changed);
+            search.has_changed = true;
+            search.change_within = None;
             search.attempt = search.attempt.saturating_add(1);
-            if is_failing {
+            if has_failed {
                 self.experience.standings.stalled(now, driver);
-            } else if search.left_cars.len() < CHANGES_MAX as usize && !search.left_cars.contains(&driver) {
+            } else if search.left_cars.len() < FAILED_CHANGES_MAX && !search.left_cars.contains(&driver) {
                 search.left_cars.push(driver);
             }
             search.stage.change_car((!is_failing).then_some(driver), nearer);

@@ -96,6 +96,19 @@ impl Drives {
             .map(|drive| drive.saturating_add(busy_time(car.offer.body(), shared.context.now())))
     }
 
+    /// Whether a car's expected drive surely exceeds a time.
+    pub(super) fn is_beyond(&self, shared: RidesView<'_>, car: &BookedDriver, time: Duration) -> bool {
+        let ends = [Spot::Cell(car.cell()), Spot::Point(*self.pickup.expose())];
+        car.cell() != self.pickup_cell
+            && self.told(car).is_none()
+            && shared.estimator.is_beyond(self.class, ends, time, shared.context)
+    }
+
+    /// Whether a car that will name no shorter drive than the expected one surely cannot come within a time.
+    pub(super) fn is_out_of_range(&self, shared: RidesView<'_>, car: &BookedDriver, time: Duration) -> bool {
+        !car.decides() && self.is_beyond(shared, car, time)
+    }
+
     fn of_free(&self, context: &Context, estimator: &Estimator, car: &BookedDriver) -> [Duration; 2] {
         let (cell, line) = (car.cell(), StraightLine { speed_kmh: context.config().speed_kmh });
         let drive =

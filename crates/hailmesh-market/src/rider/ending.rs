@@ -3,7 +3,6 @@
 use hailmesh_wire::{EndReason, FareKind, NoteContent, PassengerState, RideState};
 
 use super::Rider;
-use super::choice::longest_drive;
 use crate::action::Response;
 use crate::codes::Refusal;
 use crate::handshake::RiderEvent;
@@ -20,12 +19,6 @@ impl Rider {
             None => self.stop_search(shared, ride, RideState::Cancelled, None),
             Some(slot) => {
                 let (now, agreement) = (shared.context.now(), shared.rides.agreement(&slot));
-                if let Some((agreement, search)) = agreement.zip(self.searches.get_mut(&ride))
-                    && shared.view().eta_left(now, agreement)
-                        > Some(longest_drive(&shared.context, now, &search.order, Some(search)))
-                {
-                    search.wait.note_late(agreement.offer.body().cell);
-                }
                 let fee = agreement.map(|agreement| shared.view().fee_to_cancel(now, agreement));
                 let terms = EndingTerms { fee: fee.unwrap_or_default(), ..EndingTerms::default() };
                 self.apply(shared, &mut Responder::none(), slot, RiderEvent::Cancel, None, terms);
@@ -65,7 +58,7 @@ impl Rider {
         let reason = if agrees { EndReason::Unreachable } else { EndReason::FareDispute };
         let is_fixed = agreement.accept.body().fare_kind == FareKind::Fixed && !agreement.is_by_taximeter();
         let fare = (agrees && is_fixed).then(|| agreement.fare());
-        let terms = EndingTerms { reason, fee: fare.unwrap_or_default(), ref_id: None };
+        let terms = EndingTerms { reason, fee: fare.unwrap_or_default(), ..EndingTerms::default() };
         // The slot has not learned of a boarding that began on the rider's word.
         for event in [RiderEvent::Boarded { accept: agreement.bound.accept }, RiderEvent::EndAlone] {
             self.apply(shared, &mut Responder::none(), slot, event, None, terms);

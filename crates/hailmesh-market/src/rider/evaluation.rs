@@ -51,7 +51,11 @@ impl Rider {
         if plan.confirms {
             return self.confirm_waiting(&mut shared.market_mut(), ride, to);
         }
-        shared.context.set_or_clear_timer(Timer::Decide.of(ride), plan.next_evaluation_at);
+        let handover_end = search.handed_to(now).map(|_| search.handed_until);
+        shared.context.set_or_clear_timer(
+            Timer::Decide.of(ride),
+            plan.next_evaluation_at.into_iter().chain(handover_end).min(),
+        );
         if plan.lacks_room && shared.peers.link().needs_measurement(now) {
             shared.peers.send_link_checks(&mut shared.context);
         }

@@ -2,7 +2,7 @@
 //!
 //! | the car | the rider leaves it |
 //! |---|---|
-//! | is on its way | for a near one that is a little sooner, twice at most, if the user allows changes |
+//! | is on its way | for a near one that is a little sooner, until the last minute, if the user allows changes |
 //! | is *failing*: it has stalled, or will be far too late | for any that is a little sooner; the time that it has stood counts |
 //! | is *lost*, since it is long overdue | in the same way, or for any other if it stands; without another car only at the deadline of an order or a booking |
 //! | is *lost*, since it is silent and late | at once, if an order or a booking looks for the next |
@@ -10,10 +10,10 @@
 //! Leaving never costs a fee.
 
 use hailmesh_types::{Amount, Duration, Timestamp};
-use hailmesh_wire::{EnRoute, Kind, RideState};
+use hailmesh_wire::{AcceptMode, EnRoute, Kind, RideState};
 
 use super::Rider;
-use super::search::{CHANGES_MAX, Search};
+use super::search::{FAILED_CHANGES_MAX, Search};
 use crate::coop::Coop;
 use crate::coop::credential::credential_of;
 use crate::journal::{RideId, SlotRef};
@@ -25,8 +25,12 @@ use crate::ride::stall::Stall;
 use crate::ride::watch::CarVerdict;
 use crate::ride::{Agreement, RidesView};
 
-/// What the first change has to save; each later one as much more.
-pub(super) const GAIN_MIN: Duration = Duration::from_secs(30);
+/// What a change has to save, beyond the error of the estimates.
+const GAIN_MIN: Duration = Duration::from_secs(15);
+/// The variance of that error for each second of a drive, square seconds.
+const ESTIMATE_VARIANCE_S: u32 = 3;
+/// A rider keeps a car that comes within this time, since the passenger is already looking for its plate.
+const LAST_MINUTE: Duration = Duration::from_mins(1);
 /// The part of a standstill that traffic explains.
 const TRAFFIC_STOP_MAX: Duration = Duration::from_mins(2);
 /// Maximum delay of a car that is not failing, after its latest promised time.
@@ -106,6 +110,8 @@ pub(super) struct ReplaceableCar {
     /// Whether this car has replaced others, and is overdue or disputed. Those may then have any wait.
     pub(super) seems_false: bool,
     pub(super) is_lost: bool,
+    /// Whether its driver has named a nearer car of its fleet (P37).
+    pub(super) is_handed_over: bool,
 }
 
 impl ReplaceableCar {
@@ -123,12 +129,26 @@ impl Search {
     fn wait_worth_a_change(
         &self,
         coop: &Coop,
+        now: Timestamp,
         agreement: &Agreement,
         progress: Progress,
     ) -> Option<Duration> {
         let is_favourite = || coop.is_favourite(credential_of(&agreement.offer).map(|it| &it.body().subject));
-        let takes_nearer = self.order.change_car && self.changes < CHANGES_MAX && !is_favourite();
-        let within = progress.wait().saturating_sub(GAIN_MIN.saturating_mul(self.changes + 1));
+        let takes_nearer = self.order.change_car
+            && self.failed_changes < FAILED_CHANGES_MAX
+            && progress.wait() > LAST_MINUTE
+            && !is_favourite();
+        // Two estimates of one drive differ by about the root of its time. A change for that would gain nothing.
+        let error = Duration::from_secs((progress.left.as_millis() / 1_000 * ESTIMATE_VARIANCE_S).isqrt());
+        // A driver who has accepted by hand is left only for a gain above twice the time that it has driven.
+        let is_by_hand =
+            agreement.offer.body().live.as_ref().is_some_and(|terms| terms.accept_mode == AcceptMode::Ask);
+        let driven = agreement
+            .firm_at
+            .filter(|_| is_by_hand && !progress.is_failing())
+            .map_or_default(|at| Duration::between(at, now));
+        let gain = GAIN_MIN.saturating_add(error).saturating_add(driven.saturating_mul(2));
+        let within = progress.wait().saturating_sub(gain);
         Some(within).filter(|wait| (takes_nearer || progress.is_failing()) && *wait > Duration::ZERO)
     }
 }
@@ -167,11 +187,15 @@ impl Rider {
                 !(search.order.asks_about_silent_car && shared.is_silent_near_pickup(now, agreement))
             })?;
         let progress = Progress::of(shared, now, agreement);
+        let is_handed_over = search.handed_to(now).is_some();
         let within = progress.and_then(|progress| {
+            if is_handed_over {
+                return Some(progress.wait()).filter(|wait| *wait > LAST_MINUTE);
+            }
             // A car that still stands so long after it was due may never come, so any other is better.
             let is_broken_down = progress.is_long_overdue() && progress.stall.standstill >= OVERDUE_MAX;
             let any_wait = is_broken_down.then(|| shared.context.config().pickup_max);
-            search.wait_worth_a_change(shared.coop, agreement, progress).max(any_wait)
+            search.wait_worth_a_change(shared.coop, now, agreement, progress).max(any_wait)
         });
         // Only the user can tell that a car which has reported its arrival is not there.
         let is_overdue = progress.is_some_and(|progress| progress.stall.overdue >= STALL_TIMEOUT);
@@ -181,6 +205,7 @@ impl Rider {
             progress,
             within,
             seems_false,
+            is_handed_over,
             is_lost: is_gone(shared, now, agreement) || progress.is_some_and(Progress::is_long_overdue),
         })
     }
@@ -207,13 +232,36 @@ impl Rider {
             return [CarVerdict::Replace; 2];
         }
         let progress = Progress::of(shared, now, agreement).filter(|_| may_leave(shared, now, agreement));
-        let is_searching = self.searches.get(&agreement.bound.ride).is_some_and(|search| search.may_change());
-        let verdict = if !is_searching && progress.is_some_and(Progress::is_failing) {
+        let verdict = if !self.is_searching_beside(agreement) && progress.is_some_and(Progress::is_failing) {
             CarVerdict::SeekNearer
         } else {
             CarVerdict::Keep
         };
         [verdict, if progress.is_some_and(Progress::is_long_overdue) { CarVerdict::Replace } else { verdict }]
+    }
+
+    /// The earliest time at which [`Rider::verdicts`] can be other than `Keep`, or the car can be out of reach.
+    pub(crate) fn verdicts_hold_until(
+        &self,
+        shared: RidesView<'_>,
+        agreement: &Agreement,
+    ) -> Option<Timestamp> {
+        if !agreement.is_firm() {
+            return None;
+        }
+        if agreement.boarding() != Boarding::No {
+            return agreement.abandoned_after();
+        }
+        // Any position can show that the car is failing. A search that goes on beside it acts on that by itself.
+        if !self.is_searching_beside(agreement) {
+            return Some(Timestamp::MIN);
+        }
+        let silent_at = agreement.heard + shared.context.config().timers.unreach.min(SILENCE_AT_PICKUP_MAX);
+        Some(silent_at.min(agreement.accept.body().pickup_by + OVERDUE_MAX))
+    }
+
+    fn is_searching_beside(&self, agreement: &Agreement) -> bool {
+        self.searches.get(&agreement.bound.ride).is_some_and(|search| search.may_change())
     }
 
     /// How much later than promised a rider's car is expected, if it has stalled or will come after it is due.

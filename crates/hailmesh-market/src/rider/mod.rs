@@ -26,6 +26,7 @@ mod deciding;
 mod drives;
 mod ending;
 mod evaluation;
+mod handover;
 mod keepalive;
 pub(crate) mod leaving;
 mod link;
@@ -45,7 +46,6 @@ mod stage;
 mod standing;
 mod transition;
 mod turn;
-mod wait;
 mod wide_search;
 
 use std::collections::{BTreeMap, VecDeque};
@@ -61,6 +61,7 @@ use crate::context::Context;
 use crate::handshake::{RiderChain, RiderState};
 use crate::input::Origin;
 use crate::journal::{RideId, SlotRef};
+use crate::offers::Offers;
 use crate::ride::OffersMut;
 use crate::shared::Shared;
 use crate::signing::Signer;
@@ -217,9 +218,12 @@ impl Rider {
                 shared.rides_mut().share_position();
                 Ok(Response::Done)
             }
-            Action::GoOnline(_) | Action::Head(_) | Action::LosePosition | Action::GoOffline => {
-                Err(Refusal::RiderCannotDrive)
-            }
+            Action::GoOnline(_)
+            | Action::Head(_)
+            | Action::LosePosition
+            | Action::GoOffline
+            | Action::Handover(_)
+            | Action::AtKnownPlace(_) => Err(Refusal::RiderCannotDrive),
             Action::Counter(ride, _)
             | Action::EnRoute(ride, _)
             | Action::Arrive(ride)
@@ -290,7 +294,9 @@ impl Rider {
 
     /// Joins and leaves topics by place and search.
     pub(crate) fn listen(&mut self, shared: &mut OffersMut<'_>) {
-        if self.is_desk || self.has_parallel_rides {
+        let is_handed_over =
+            self.searches.values().any(|search| search.handed_to(shared.context.now()).is_some());
+        if self.is_desk || self.has_parallel_rides || is_handed_over {
             return self.listen_for_all(shared);
         }
         let Some(here) = self.here else { return };
@@ -324,7 +330,9 @@ impl Rider {
             !search.stage.is_agreed() || self.leavable(shared.view(), search.ride).is_some()
         };
         let pickups = self.searches.values().filter(|search| needs_cars(search)).map(|search| place(search));
-        let places: Vec<Cell> = here.into_iter().chain(pickups).collect();
+        let handed = self.searches.values().filter_map(|search| search.handed_to(shared.context.now()));
+        let new_cars = handed.map(|it| Cell::at(it.handover.cell.centre(), Resolution::RIDER));
+        let places: Vec<Cell> = here.into_iter().chain(pickups).chain(new_cars).collect();
         shared.offers.hear_partners_around_all(&places, shared.context, shared.peers);
     }
 
@@ -348,10 +356,9 @@ impl Rider {
         let cars = self.here.map_or(0, |here| {
             shared.offers.book().count_within::<DriverOffer>(here.0, WIDE_RADIUS_M, shared.context.now())
         });
-        let crowded = cars + shared.offers.book().live_count(Role::Rider, shared.context.now())
-            >= shared.context.config().listen_crowd;
+        let known_offers = cars + shared.offers.book().live_count(Role::Rider, shared.context.now());
         let has_one_ride = !self.is_desk && !self.has_parallel_rides;
-        if shared.context.config().timers.listen_ahead != Duration::ZERO && crowded && has_one_ride {
+        if has_one_ride && Offers::may_leave_topics(known_offers, shared.context, shared.peers) {
             self.away = true;
             shared.offers.leave_topics(shared.context);
         }

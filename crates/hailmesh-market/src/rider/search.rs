@@ -10,7 +10,6 @@ use super::conduct::{Backoff, Cause, Conducts, REFUSAL_BACKOFF};
 use super::drives::Drives;
 use super::need::Need;
 use super::stage::Stage;
-use super::wait::Wait;
 use super::{AskFailure, Asked};
 use crate::book::BookedDriver;
 use crate::codes::{Notice, WaitsFor};
@@ -22,8 +21,8 @@ use crate::order::RideOrder;
 use crate::peers::Peers;
 use crate::timers::Timer;
 
-/// Maximum number of changes to a nearer car in one ride (P7.24).
-pub(super) const CHANGES_MAX: u32 = 2;
+/// After so many nearer cars have failed, the rider keeps its car. Such cars may be many.
+pub(super) const FAILED_CHANGES_MAX: usize = 2;
 /// How many silent drivers one that agrees and vanishes counts for.
 const VANISHED_WEIGHT: u32 = 3;
 /// The ACK timeout after another driver of this search has failed or was left: cars
@@ -45,7 +44,6 @@ pub(super) struct Search {
     pub(super) started: Timestamp,
     /// When the rider had first heard of the cars around it, or the start of the search if that is later.
     pub(super) informed: Timestamp,
-    pub(super) wait: Wait,
     pub(super) attempt: u16,
     pub(super) deadline: Timestamp,
     /// The least time between two REQUESTs, and K, the maximum number without an answer (P5.8).
@@ -94,20 +92,24 @@ pub(super) struct Search {
     pub(super) is_open_to_invites: bool,
     /// Whether an order or a booking wants a failing car replaced, although its passenger takes no nearer one.
     pub(super) is_watched: bool,
-    /// How often the rider has changed to a nearer car.
-    pub(super) changes: u32,
+    /// Whether the rider has changed its car since the search last began.
+    pub(super) has_changed: bool,
+    /// The longest wait for a car that was worth a change when the agreed one was last judged. It sifts new offers.
+    pub(super) change_within: Option<Duration>,
     /// Whether a driver has cancelled this ride.
     pub(super) was_left: bool,
-    /// The cars that the rider has left while they were coming. If a nearer car fails, they come before any other.
+    /// The first cars that the rider has left while they were coming. If a nearer car fails, they come before any other.
     pub(super) left_cars: Vec<PublicKey>,
-    /// Whether a nearer car has failed already.
-    pub(super) has_gone_back: bool,
+    /// How often the search has begun again after a change.
+    pub(super) failed_changes: usize,
     pub(super) agreed: Option<KnownTerms>,
     /// The car that would replace a failing one for more money, and the fare to which the user has consented.
     pub(super) dearer_car: Option<WaitsFor>,
     pub(super) allowed_fare: Option<Money>,
     /// The user's limit as it was ordered. A consent raises that of `order`.
     pub(super) ordered_limit: Option<Money>,
+    /// Until when the search asks only the car to which its ride was handed.
+    pub(super) handed_until: Timestamp,
 }
 
 /// The terms of the car that the user knows of.
@@ -146,7 +148,6 @@ impl Search {
         key: PublicKey,
         order: RideOrder,
         certificates: Certificates,
-        wait: Wait,
         timers: &Timers,
         now: Timestamp,
     ) -> Self {
@@ -155,11 +156,11 @@ impl Search {
             key,
             started: now,
             informed: now,
-            wait,
             attempt: 1,
             deadline: now + order.patience,
             drives: Drives::new(&order, now),
             ordered_limit: order.max_fare,
+            handed_until: now + crate::handover::HANDOVER_TIME,
             order: RideOrder { priced_at: order.priced_at.or(Some(now)), ..order },
             certificates,
             hedge_step: timers.hedge_step,
@@ -189,10 +190,11 @@ impl Search {
             offer: None,
             is_open_to_invites: false,
             is_watched: false,
-            changes: 0,
+            has_changed: false,
+            change_within: None,
             was_left: false,
             left_cars: Vec::new(),
-            has_gone_back: false,
+            failed_changes: 0,
             agreed: None,
             dearer_car: None,
             allowed_fare: None,
@@ -226,6 +228,7 @@ impl Search {
         let driver = car.key();
         self.asks.values().any(|asked| asked.offer.key() == driver)
             || self.order.excluded_drivers.contains(driver)
+            || !self.may_take(driver, now)
             || self.conducts.is_backing_off(car, now)
     }
 

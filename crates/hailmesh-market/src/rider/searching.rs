@@ -6,9 +6,8 @@ use hailmesh_wire::RideState;
 use super::certificates::Certificates;
 use super::choice::Survey;
 use super::offer::opens_at;
-use super::search::{CHANGES_MAX, Declined, Search};
+use super::search::{Declined, Search};
 use super::stage::Stage;
-use super::wait::Wait;
 use super::{Chain, Rider};
 use crate::action::Response;
 use crate::codes::{Reason, Refusal, WaitsFor};
@@ -57,13 +56,11 @@ impl Rider {
         shared.signing.add_key(key, &chain.signer);
         self.chains.insert(key, chain);
         self.here = Some(ride_request.from);
-        let wait = Wait::after(self.experience.last_wait.take(), ride_request.from, shared.context.now());
         let search = Search::new(
             ride,
             key,
             order,
             certificates,
-            wait,
             &shared.context.config().timers,
             shared.context.now(),
         );
@@ -177,8 +174,7 @@ impl Rider {
     pub(super) fn drop_search(&mut self, shared: &mut Shared, ride: RideId) {
         if self.searches.contains_key(&ride) {
             self.end_asking(shared, ride);
-            self.experience.last_wait =
-                self.searches.remove(&ride).map(|search| (search.wait, shared.context.now()));
+            self.searches.remove(&ride);
         }
     }
 
@@ -221,10 +217,7 @@ impl Rider {
         search.attempt = search.attempt.saturating_add(1);
         search.asks.clear();
         search.note_fell_through(now, failed, is_silence);
-        if search.changes > 0 {
-            // The nearer car has failed. Cars that do so may be many, so the rider keeps one change, and only once.
-            search.changes = CHANGES_MAX - u32::from(!std::mem::replace(&mut search.has_gone_back, true));
-        }
+        search.failed_changes += usize::from(std::mem::take(&mut search.has_changed));
         shared.context.set_timer(Timer::Patience.of(ride), search.deadline);
         shared.context.set_timer(Timer::OpenAfter.of(ride), opens_at(shared.context, shared.peers));
         shared.context.wake_search(ride, now);

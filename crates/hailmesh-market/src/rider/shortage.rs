@@ -102,7 +102,6 @@ impl Evaluation<'_> {
         let hailed = self.shared.coop.hailed_by(self.order);
         let is_open = (hailed.is_none() || needs_consent && car.identity() == hailed.as_ref())
             && !search.leaves_alone(car, self.now)
-            && !search.wait.is_late(car.cell())
             && car.level >= self.level_min()
             && self.barred(car).is_none();
         let drives = is_open.then(|| search.drives.of(self.shared, car))?;

@@ -239,6 +239,9 @@ impl Rider {
         if let Some(search) = self.searches.get_mut(&ride).filter(|_| was_left || is_nearer_car) {
             search.deadline = shared.context.now() + search.order.patience;
         }
+        if let Some((search, handed)) = self.searches.get_mut(&ride).zip(agreement.handed_to()) {
+            search.follow_handover(handed, shared.context.now());
+        }
         let was_alone = was_firm && outcome == Outcome::RiderCancelled && why == EndReason::Unreachable;
         if outcome == Outcome::NoAck || was_alone {
             self.experience.standings.stayed_silent(shared.context.now(), driver, REFUSAL_BACKOFF);

@@ -60,7 +60,7 @@ impl Search {
         car: &BookedDriver,
     ) -> Option<Duration> {
         let competes = self.other_riders > 0
-            || shared.context.now() > self.wait.since + shared.context.config().timers.ask_human;
+            || shared.context.now() > self.started + shared.context.config().timers.ask_human;
         competes.then(|| {
             let [_, wait] = self.drives.of(shared, car);
             self.weighted_drive(
@@ -73,11 +73,8 @@ impl Search {
 
     fn weighted_drive(&self, context: &Context, drive: Duration, at: Timestamp) -> Duration {
         if self.stage.is_agreed() {
-            // A change frees another car, so only the drive counts.
-            return drive;
+            return priority::weighted_change(drive);
         }
-        let waited = Duration::between(self.wait.since, at);
-        let limit = longest_drive(context, at, &self.order, Some(self));
-        priority::weighted_drive(drive, waited, limit)
+        priority::weighted_drive(drive, longest_drive(context, at, &self.order, Some(self)))
     }
 }

@@ -12,6 +12,7 @@ use libp2p::Multiaddr;
 use crate::address::peer_key;
 use crate::address::{self, TransportKind};
 use crate::config::limits::Limits;
+use crate::fleet::FleetRole;
 use crate::tap::Tap;
 
 /// Where a node listens by default: on free ports of every address of the machine, IPv4 and
@@ -38,6 +39,8 @@ pub struct Config {
     /// Whether this node is there to connect others: it does so at once where it has a public address.
     /// Other nodes do when they have seen that they can be dialled.
     pub is_relay: bool,
+    /// What the node is to a fleet, if it belongs to one.
+    pub fleet: Option<FleetRole>,
     /// Addresses of peers to dial first; `/p2p/<peer>` at the end says which peer must
     /// answer.
     pub bootstrap: Vec<Multiaddr>,
@@ -67,6 +70,7 @@ impl Default for Config {
             external: Vec::new(),
             tell_listeners: true,
             is_relay: false,
+            fleet: None,
             bootstrap: Vec::new(),
             remembered: Vec::new(),
             stored_relays: Vec::new(),
@@ -81,6 +85,20 @@ impl Default for Config {
 }
 
 impl Config {
+    /// Whether the node is a fleet's car, for which the fleet's node gossips.
+    pub(crate) const fn is_car(&self) -> bool {
+        matches!(self.fleet, Some(FleetRole::CarAtPort | FleetRole::CarAtRelays))
+    }
+
+    pub(crate) const fn is_car_at_port(&self) -> bool {
+        matches!(self.fleet, Some(FleetRole::CarAtPort))
+    }
+
+    /// Whether the node uses the partners of its relays (P15.19).
+    pub(crate) const fn follows_partners(&self) -> bool {
+        !self.is_relay || self.fleet.is_some()
+    }
+
     /// The same for a device on battery: it wakes up less often, and hears what it has missed some
     /// seconds later.
     #[must_use]

@@ -45,6 +45,8 @@ pub(crate) struct Router {
 enum RouterKind {
     Mesh(Box<Gossip>),
     Relay(Box<RelayGossip>),
+    /// A fleet's car has no router, because the fleet's node gossips for it.
+    Off,
 }
 
 impl Router {
@@ -54,7 +56,9 @@ impl Router {
         registry: Option<&mut Registry>,
     ) -> Result<Self, String> {
         let Config { network, gossip, .. } = config;
-        let kind = if config.is_relay {
+        let kind = if config.is_car() {
+            RouterKind::Off
+        } else if config.is_relay {
             RouterKind::Relay(Box::new(RelayGossip::new(
                 network,
                 gossip,
@@ -90,6 +94,7 @@ impl Router {
                 PublishOutcome::Kept
             }
             RouterKind::Relay(relay) => relay.forward(&hash, data, |_| false),
+            RouterKind::Off => PublishOutcome::Refused,
         }
     }
 
@@ -109,6 +114,7 @@ impl Router {
         match &mut self.kind {
             RouterKind::Mesh(router) => router.report_message_validation_result(id, source, acceptance),
             RouterKind::Relay(relay) => relay.judge(id, source, verdict, served),
+            RouterKind::Off => false,
         }
     }
 
@@ -116,6 +122,7 @@ impl Router {
         match &mut self.kind {
             RouterKind::Mesh(router) => _ = router.set_application_score(peer, score),
             RouterKind::Relay(relay) => relay.set_application_score(peer, score),
+            RouterKind::Off => {}
         }
     }
 
@@ -128,6 +135,7 @@ impl Router {
                 Some((router.peer_score(peer)?, meshes.count()))
             }
             RouterKind::Relay(relay) => relay.standing(peer),
+            RouterKind::Off => None,
         }
     }
 
@@ -147,10 +155,14 @@ impl Router {
         }
     }
 
-    fn admit(&mut self, peer: PeerId) -> Result<&mut Gossip, ConnectionDenied> {
+    /// The router of a new connection, unless that carries no gossip.
+    fn admit(&mut self, peer: PeerId, is_direct: bool) -> Result<Option<&mut Gossip>, ConnectionDenied> {
         match &mut self.kind {
-            RouterKind::Mesh(router) => Ok(router),
-            RouterKind::Relay(relay) => relay.admit(peer).map_err(ConnectionDenied::new),
+            RouterKind::Mesh(router) if is_direct => Ok(Some(router)),
+            RouterKind::Relay(relay) if is_direct => {
+                relay.admit(peer).map(Some).map_err(ConnectionDenied::new)
+            }
+            _ => Ok(None),
         }
     }
 
@@ -162,6 +174,7 @@ impl Router {
         match &mut self.kind {
             RouterKind::Mesh(router) => call(router),
             RouterKind::Relay(relay) => relay.with_router(peer, call),
+            RouterKind::Off => {}
         }
     }
 
@@ -205,10 +218,10 @@ impl NetworkBehaviour for Router {
         local: &Multiaddr,
         remote: &Multiaddr,
     ) -> Result<THandler<Self>, ConnectionDenied> {
-        if address::is_relayed(local) {
+        let Some(router) = self.admit(peer, !address::is_relayed(local))? else {
             return Ok(Either::Right(dummy::ConnectionHandler));
-        }
-        self.admit(peer)?
+        };
+        router
             .handle_established_inbound_connection(connection, peer, local, remote)
             .map(|inner| self.handler(&peer, inner))
     }
@@ -221,10 +234,10 @@ impl NetworkBehaviour for Router {
         role: Endpoint,
         port: PortUse,
     ) -> Result<THandler<Self>, ConnectionDenied> {
-        if address::is_indirect(remote) {
+        let Some(router) = self.admit(peer, !address::is_indirect(remote))? else {
             return Ok(Either::Right(dummy::ConnectionHandler));
-        }
-        self.admit(peer)?
+        };
+        router
             .handle_established_outbound_connection(connection, peer, remote, role, port)
             .map(|inner| self.handler(&peer, inner))
     }
@@ -286,6 +299,7 @@ impl NetworkBehaviour for Router {
         let output = match &mut self.kind {
             RouterKind::Mesh(router) => router.poll(context),
             RouterKind::Relay(relay) => relay.outputs.pop_front().map_or(Poll::Pending, Poll::Ready),
+            RouterKind::Off => Poll::Pending,
         };
         output.map(|to| to.map_in(Either::<_, Infallible>::Left))
     }

@@ -54,7 +54,7 @@ pub(crate) fn behaviour(local: PeerId, load: &SharedLoad) -> RelayServer {
     let mut behaviour = relay::Behaviour::new(local, config);
     // By itself, libp2p would announce every node with a reservation as a relay.
     behaviour.set_status(Some(relay::Status::Disable));
-    RelayServer { inner: behaviour, load: load.clone() }
+    RelayServer { inner: behaviour, load: load.clone(), port: None }
 }
 
 /// Admits the desk always, and other peers within their share and their rates.

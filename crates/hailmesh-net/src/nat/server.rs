@@ -12,6 +12,9 @@ use libp2p::swarm::{
 use libp2p::{Multiaddr, PeerId, relay};
 
 use super::load::SharedLoad;
+use crate::address::peer_key;
+use crate::fleet::Port;
+use crate::saturation::{Limit, Saturation};
 
 /// Names the left type of an [`Either`].
 trait HasLeft {
@@ -28,6 +31,8 @@ type HandlerEvent = <THandlerOutEvent<relay::Behaviour> as HasLeft>::Left;
 pub(crate) struct RelayServer {
     pub(crate) inner: relay::Behaviour,
     pub(super) load: SharedLoad,
+    /// Takes the circuits to a fleet's cars.
+    pub(crate) port: Option<(Port, Saturation)>,
 }
 
 impl NetworkBehaviour for RelayServer {
@@ -35,9 +40,24 @@ impl NetworkBehaviour for RelayServer {
     type ToSwarm = relay::Event;
 
     fn on_connection_handler_event(&mut self, peer: PeerId, id: ConnectionId, event: THandlerOutEvent<Self>) {
-        if let Either::Left(HandlerEvent::CircuitReqReceived { inbound_circuit_req, .. }) = &event {
-            self.load.lock().destination = Some(inbound_circuit_req.dst());
+        let Either::Left(HandlerEvent::CircuitReqReceived { inbound_circuit_req, endpoint }) = event else {
+            return self.inner.on_connection_handler_event(peer, id, event);
+        };
+        let destination = inbound_circuit_req.dst();
+        if let Some(((port, saturation), car)) = self.port.as_ref().zip(peer_key(&destination))
+            && port.cars.is_at_port(&car)
+        {
+            let answer = async {
+                let (stream, ahead) = inbound_circuit_req.accept().await.map_err(std::io::Error::other)?;
+                Ok((stream, ahead.to_vec()))
+            };
+            if !port.connect(&car, endpoint.get_remote_address(), answer) {
+                saturation.note(Limit::Circuits);
+            }
+            return;
         }
+        self.load.lock().destination = Some(destination);
+        let event = Either::Left(HandlerEvent::CircuitReqReceived { inbound_circuit_req, endpoint });
         self.inner.on_connection_handler_event(peer, id, event);
     }
 

@@ -21,6 +21,7 @@ use tokio::sync::{mpsc, oneshot};
 use super::names;
 use crate::activity::ObservedNoise;
 use crate::address::web::BridgeTarget;
+use crate::fleet::Circuit;
 use crate::nat::circuits::Circuits;
 use crate::nat::relays::{CIRCUIT_BYTES_MAX, CIRCUIT_DURATION_MAX};
 use crate::service::{Handle, ServiceCommand};
@@ -29,6 +30,8 @@ use crate::service::{Handle, ServiceCommand};
 const WAITING_MAX: usize = 256;
 /// Time to find the other end of a bridge; less than a browser waits.
 const BRIDGE_DIAL_TIMEOUT: Duration = Duration::from_secs(8);
+/// Time for a rider to shake hands with a car.
+const CIRCUIT_HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(15);
 /// What both ends of a connection of libp2p send first.
 const MULTISTREAM_HEADER: &[u8] = b"\x13/multistream/1.0.0\n";
 
@@ -122,6 +125,14 @@ impl Handle {
             handshakes.select_next_some().await.into_incoming().ok_or(io::ErrorKind::Other)?;
         let sent = self.browsers()?.inlet.send((handshake.await?, from)).await;
         sent.map_err(|_| io::ErrorKind::NotConnected.into())
+    }
+
+    /// Answers a rider's CONNECT at a fleet's port, and makes the rider a peer of this car.
+    ///
+    /// # Errors
+    /// As [`Handle::accept`].
+    pub async fn accept_circuit(&self, Circuit { stream, from }: Circuit) -> io::Result<()> {
+        timeout(CIRCUIT_HANDSHAKE_TIMEOUT, async { self.accept(stream.await?, from).await }).await?
     }
 
     /// Joins a browser's stream to a node that listens on TCP or at another relay, and returns when either

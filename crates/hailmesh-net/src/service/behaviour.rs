@@ -20,6 +20,7 @@ use crate::config::limits::Ed25519Only;
 use crate::discovery::areas::Areas;
 use crate::discovery::peer_exchange::{self, PeerExchange};
 use crate::exchange::{self, Exchange};
+use crate::fleet::{FleetRole, Port};
 use crate::gossip::router::Router;
 use crate::metrics::Metrics;
 use crate::nat::circuits::Circuits;
@@ -100,6 +101,10 @@ pub(crate) fn swarm(
         .with_hide_listen_addrs(!config.tell_listeners)
         .with_push_listen_addr_updates(true);
     let (circuits, relayed) = relay::client::new(local);
+    let mut relay = relays::behaviour(local, load);
+    if let Some(FleetRole::Node(cars)) = &config.fleet {
+        relay.port = Some((Port::new(cars.clone()), metrics.saturation.clone()));
+    }
     let behaviour = Behaviour {
         connections: connection_limits::Behaviour::new(limits.connection_limits()),
         identities: Ed25519Only,
@@ -110,7 +115,7 @@ pub(crate) fn swarm(
         ping: ping::Behaviour::new(ping::Config::new().with_timeout(PING_TIMEOUT)),
         mdns: platform::mdns(config, local, false).into(),
         mdns6: platform::mdns(config, local, true).into(),
-        relay: relays::behaviour(local, load),
+        relay,
         relayed,
         origins: origins::behaviour(),
         peer_exchange: peer_exchange::behaviour(),

@@ -17,6 +17,10 @@ impl EventLoop {
     /// Where to dial a peer: at the addresses that statements name, as far as a stranger may aim this node
     /// there; where it was before; and at the relays of this node.
     pub(super) fn addresses_of(&mut self, peer: &PeerId, named: &[Vec<u8>], now: Instant) -> Vec<Multiaddr> {
+        if self.config.is_car_at_port() {
+            // The fleet's node has chosen them.
+            return named.iter().filter_map(|bytes| Multiaddr::try_from(bytes.clone()).ok()).collect();
+        }
         let mut known = address::hints(named, peer, self.memory);
         if !self.peers.contains_key(peer) {
             self.visit_relays(&mut known, now);
@@ -36,6 +40,18 @@ impl EventLoop {
         let is_doubtful = may_have_moved || known.iter().all(|addr| address::scope(addr) < Scope::Global);
         if is_doubtful && !self.peers.contains_key(peer) {
             known.extend(self.common_relays());
+        }
+        known
+    }
+
+    /// The same for a car at this fleet's port, which has none of this node's connections. All cars share its bounds.
+    pub(super) fn ways_for_car(&mut self, peer: &PeerId, named: &[Vec<u8>], now: Instant) -> Vec<Multiaddr> {
+        let mut known = address::hints(named, peer, self.memory);
+        self.keep_allowed(&mut known, peer, now);
+        for addr in self.discovery.addresses(peer).iter().cloned().chain(self.common_relays()) {
+            if !known.contains(&addr) {
+                known.push(addr);
+            }
         }
         known
     }
@@ -102,6 +118,9 @@ impl EventLoop {
 
     /// Dials the addresses that are due.
     pub(crate) fn look_for_peers(&mut self, now: Instant) {
+        if self.config.is_car_at_port() {
+            return;
+        }
         let peers = &self.peers;
         // Those that dialled this node may all be one stranger.
         let chosen = peers.values().filter(|peer| !peer.inbound).count();

@@ -32,6 +32,11 @@ pub(crate) enum ServiceCommand {
         circuits: oneshot::Sender<Vec<Multiaddr>>,
         tcp: oneshot::Sender<SocketAddr>,
     },
+    WaysTo {
+        peer: PeerId,
+        named: Vec<Vec<u8>>,
+        ways: oneshot::Sender<Vec<Multiaddr>>,
+    },
     ListAsDriver,
     SeekFarCars(bool),
     NeedRelays(RelayNeeds),
@@ -116,6 +121,20 @@ impl Handle {
     pub async fn bootstrap_sockets(&self) -> Vec<Multiaddr> {
         let relays = self.ask(ServiceCommand::WebRelays).await.unwrap_or_default();
         relays.into_iter().filter(|(_, doubted)| doubted.is_none()).map(|(socket, _)| socket).collect()
+    }
+
+    /// The addresses at which a car at this fleet's port may dial a peer, from those that the peer has named (P20.3).
+    pub async fn ways_to(&self, peer: &PeerKey, named: Vec<Vec<u8>>) -> Vec<Vec<u8>> {
+        let ways = self.ask(|ways| ServiceCommand::WaysTo { peer: peer_id(peer), named, ways }).await;
+        ways.into_iter().flatten().map(|way| way.to_vec()).collect()
+    }
+
+    /// The addresses for the offers of the cars at this fleet's port.
+    #[must_use]
+    pub fn addresses_of_cars(&self) -> Vec<Vec<u8>> {
+        let own = self.addresses().into_iter().filter_map(|bytes| Multiaddr::try_from(bytes).ok());
+        let direct = own.filter(|addr| !address::is_relayed(addr) && !address::web::is_socket(addr));
+        direct.map(|addr| address::behind(&addr, peer_id(&self.shared.local)).to_vec()).collect()
     }
 
     /// Lets peers pass this node's addresses on, which a driver's offers make public anyway (P15.15).

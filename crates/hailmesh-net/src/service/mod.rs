@@ -31,6 +31,7 @@ use hailmesh_wire::{Subject, Topic};
 use libp2p::core::transport::ListenerId;
 use libp2p::gossipsub::{MessageId, TopicHash};
 use libp2p::identity::Keypair;
+use libp2p::ping;
 use libp2p::swarm::dial_opts::{DialOpts, PeerCondition};
 use libp2p::swarm::{ConnectionId, Swarm, SwarmEvent};
 use libp2p::{Multiaddr, PeerId, TransportError};
@@ -69,6 +70,9 @@ const LISTEN_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long the other listeners may take after the first: the machine may lack a family.
 const OTHER_LISTENERS_TIMEOUT: Duration = Duration::from_millis(250);
 
+/// While nothing happens, the time between two ticks grows to this part of the quiet time, and to the maximum.
+const QUIET_TICKS: u32 = 4;
+const QUIET_TICK_MAX: Duration = Duration::from_secs(15);
 /// How long closing the connections may take.
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
 
@@ -165,12 +169,13 @@ impl Service {
             listener_ids: Vec::new(),
             leaving: Vec::new(),
             next_tick: now,
+            active_at: now,
             peers_wanted_at: now + dialling::PEER_REQUEST_INTERVAL / 5,
             has_moved: false,
             config,
         };
         running.listen().await?;
-        if !running.config.is_relay {
+        if running.config.follows_partners() {
             running.regroup_relays(now);
         }
         let task = hailmesh_rt::spawn(running.run(inbox));
@@ -271,6 +276,8 @@ pub(crate) struct EventLoop {
     /// learn that this node is in another network.
     pub(crate) leaving: Vec<PeerId>,
     next_tick: Instant,
+    /// When the last command came, or the last event other than a ping.
+    active_at: Instant,
     /// When the node may be asked for more peers again.
     peers_wanted_at: Instant,
     /// Whether an address of this machine is gone.
@@ -314,6 +321,9 @@ impl EventLoop {
         if public || self.config.is_relay {
             self.serve();
         }
+        // A fleet's cars are reached by circuits also in a private network.
+        self.is_relay_due |= self.swarm.behaviour().relay.port.is_some() && !self.is_dialled;
+        self.enable_relay();
         Ok(())
     }
 
@@ -334,6 +344,7 @@ impl EventLoop {
                     if count == 0 {
                         break self.close().await;
                     }
+                    self.note_activity();
                     let mut ended = None;
                     for command in commands.drain(..) {
                         if let Some(reply) = self.on_service_command(command) {
@@ -352,11 +363,22 @@ impl EventLoop {
                     },
                     Err(_) => break self.close().await,
                 },
-                event = self.swarm.select_next_some(), if reading => self.on_swarm_event(event),
+                event = self.swarm.select_next_some(), if reading => {
+                    if !matches!(event, SwarmEvent::Behaviour(behaviour::BehaviourEvent::Ping(ping::Event { result: Ok(_), .. }))) {
+                        self.note_activity();
+                    }
+                    self.on_swarm_event(event);
+                }
                 () = &mut alarm => self.on_time(Instant::now()),
                 () = outbox.closed() => break self.close().await,
             }
         }
+    }
+
+    /// Whatever has happened may have set a deadline, so the ticks are short again.
+    fn note_activity(&mut self) {
+        self.active_at = Instant::now();
+        self.next_tick = self.next_tick.min(self.active_at + self.config.tick);
     }
 
     /// Moves as many events to the node's queue as fit.
@@ -413,6 +435,9 @@ impl EventLoop {
             }
             ServiceCommand::Locate { target, circuits, tcp } => {
                 let _gone = circuits.send(self.locate(&target, tcp));
+            }
+            ServiceCommand::WaysTo { peer, named, ways } => {
+                let _gone = ways.send(self.ways_for_car(&peer, &named, Instant::now()));
             }
             ServiceCommand::ListAsDriver => {
                 self.search.is_driver = true;
@@ -540,7 +565,9 @@ impl EventLoop {
             self.send(next);
         }
         if now >= self.next_tick {
-            self.next_tick = now + self.config.tick;
+            let quiet = now.saturating_duration_since(self.active_at);
+            self.next_tick =
+                now + (quiet / QUIET_TICKS).clamp(self.config.tick, QUIET_TICK_MAX.max(self.config.tick));
             for peer in std::mem::take(&mut self.leaving) {
                 let _was_connected = self.swarm.disconnect_peer_id(peer);
             }
@@ -549,8 +576,10 @@ impl EventLoop {
             self.look_for_peers(now);
             self.look_for_relays(now);
             // A browser cannot dial the nodes of an area; its relay does.
-            if !WEB_ONLY {
+            if !WEB_ONLY && !self.config.is_car() {
                 self.look_around(now);
+            }
+            if !WEB_ONLY && !self.config.is_car_at_port() {
                 self.exchange_peers(now);
             }
             self.watch_silent_peers(now);

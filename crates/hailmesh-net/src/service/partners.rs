@@ -69,7 +69,7 @@ impl EventLoop {
 
     /// A phone takes the list of a relay that it trusts, once it has that relay's announcement too.
     pub(super) fn follow_partners(&mut self, relay: PeerId, now: Instant) {
-        let is_trusted = !self.config.is_relay && self.discovery.is_bootstrap(&relay);
+        let is_trusted = self.config.follows_partners() && self.discovery.is_bootstrap(&relay);
         let state = self.peers.get(&relay).filter(|state| is_trusted && state.keeps_mail);
         // A relay's list has its own listing, so without one no list has come.
         let Some((state, key)) = state.filter(|state| state.listing().is_some()).zip(peer_key(&relay)) else {

@@ -169,8 +169,9 @@ impl EventLoop {
                     (request.others, request.wants_peers) = (Vec::new(), false);
                 }
                 if let Some(state) = self.peers.get_mut(&peer).filter(|state| state.is_direct()) {
-                    // Only a phone dials partners, and only those of its own relays. Their addresses fill most of a list.
-                    if self.config.is_relay || state.inbound && !self.discovery.is_bootstrap(&peer) {
+                    // Only a phone or a fleet dials partners, and only those of its own relays. Their addresses fill most of a list.
+                    if !self.config.follows_partners() || state.inbound && !self.discovery.is_bootstrap(&peer)
+                    {
                         let bare = |partner: &Partner| Partner { addrs: Vec::new(), ..*partner };
                         request.partners = request.partners.iter().map(bare).collect();
                     }

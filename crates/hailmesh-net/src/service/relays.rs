@@ -62,7 +62,7 @@ impl EventLoop {
 
     /// Asks for a reservation at a relay while others cannot dial this node; browsers never can.
     pub(crate) fn look_for_relays(&mut self, now: Instant) {
-        if self.is_dialled && self.config.is_relay {
+        if self.is_dialled && self.config.is_relay || self.config.is_car_at_port() {
             return;
         }
         let candidates = self.peers.iter().filter_map(|(peer, state)| self.candidate(peer, state));

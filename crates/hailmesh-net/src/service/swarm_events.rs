@@ -215,7 +215,9 @@ impl EventLoop {
         self.tell_located(&peer);
         self.look_for_relays(now);
         self.report_path();
-        self.exchange_peers_soon(is_first, now);
+        if !self.config.is_car_at_port() {
+            self.exchange_peers_soon(is_first, now);
+        }
     }
 
     /// Notes the limit at which this node, or a relay, has refused a dial.

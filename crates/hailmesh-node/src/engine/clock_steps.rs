@@ -7,7 +7,8 @@ use super::Engine;
 
 impl Engine {
     pub(super) async fn follow_clock(&mut self) {
-        if let Some(step) = self.clock.slew() {
+        // The fleet's node reports a step for all its cars.
+        if let Some(step) = self.clock.slew().filter(|_| self.link.car.is_none()) {
             self.metrics.clock_jump();
             self.skew.forget();
             let seconds = step.by_ms / 1_000;

@@ -1,7 +1,7 @@
 //! Erases contact details: first from the store, beside the loop, then from the marketplace.
 
-use hailmesh_market::RideId;
 use hailmesh_market::codes::Notice;
+use hailmesh_market::{RideId, RideView};
 use hailmesh_rt::JoinSet;
 use hailmesh_rt::time::Duration;
 use hailmesh_store::{EndedRides, Error};
@@ -48,25 +48,36 @@ impl Engine {
     /// Erases the expired contact details before the node can show them. A failure does not
     /// stop the start, because an open ride may need the node.
     pub(super) async fn erase_at_start(&mut self) {
-        if let Some(rides) = self.erasing.expired(self.clock.now()) {
+        if let Some(rides) = self.erasing.expired(self.clock.now()).filter(|_| self.link.car.is_none()) {
             let result = self.journal.store().erase_contacts(rides, &self.open_rides()).await;
             self.on_erased((result, None));
         }
     }
 
-    /// Begins to erase the expired contact details, if it is time to look for them.
-    pub(super) fn erase_when_due(&mut self) {
-        let Retention::Limited(period) = self.erasing.retention else { return };
-        let now = self.clock.now();
+    /// Begins to erase the expired contact details, if it is time to look for them. Returns how soon to look again.
+    pub(super) fn erase_when_due(&mut self) -> Option<Duration> {
+        let Retention::Limited(period) = self.erasing.retention else { return None };
+        let (now, interval) = (self.clock.now(), period.min(ERASE_INTERVAL));
         // The clock may also have been set back.
         let since = Duration::from_millis(now.as_millis().abs_diff(self.erasing.looked.as_millis()));
-        if since < period.min(ERASE_INTERVAL) || self.halt.is_some() || !self.erasing.running.is_empty() {
-            return;
+        if since < interval || self.halt.is_some() || !self.erasing.running.is_empty() {
+            return Some(interval.saturating_sub(since));
         }
         self.erasing.looked = now;
-        if let Some(rides) = self.erasing.expired(now) {
-            self.erase(rides, None);
+        match self.erasing.expired(now) {
+            Some(EndedRides::Before(time)) if self.link.car.is_some() => self.forget_contacts_before(time),
+            Some(rides) => self.erase(rides, None),
+            None => {}
         }
+        Some(interval)
+    }
+
+    /// The fleet's node erases in the journal for all its cars.
+    fn forget_contacts_before(&mut self, time: Timestamp) {
+        let is_expired =
+            |view: &RideView| view.state.is_over() && view.history.last().is_some_and(|end| end.at < time);
+        let rides = self.market.rides(self.clock.now()).into_iter().filter(is_expired);
+        self.market.forget_contacts(&Vec::from_iter(rides.map(|view| view.ride)));
     }
 
     pub(super) fn erase(&mut self, rides: EndedRides, reply: Option<Reply>) {

@@ -20,6 +20,10 @@ use crate::error::{LOST_HINT, LOST_TEXT, NodeError};
 /// Pause between two attempts to resume.
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
+/// A fleet restarts no car by hand, so each goes on trying where a single node would wait for its user.
+const FLEET_RETRY_INTERVAL: Duration = Duration::from_secs(5);
+const FLEET_HINT: &str = "repair the journal; the car signs nothing until then, and continues by itself";
+
 /// The state of a halted node.
 pub(crate) struct Halt {
     /// The reason for the status.
@@ -104,9 +108,10 @@ impl Engine {
             tracing::info!("the offer is withdrawn: the node cannot agree to rides without the store");
             self.queue.push(Queued::Output(withdrawal));
         }
-        self.problem(&text, hint);
-        if again {
-            self.attempt(RETRY_INTERVAL);
+        let is_in_fleet = self.link.car.is_some() || self.hub.is_some();
+        self.problem(&text, if is_in_fleet && !again { FLEET_HINT } else { hint });
+        if again || is_in_fleet {
+            self.attempt(if again { RETRY_INTERVAL } else { FLEET_RETRY_INTERVAL });
         }
     }
 
@@ -222,6 +227,7 @@ impl Engine {
         }
         self.halt = None;
         self.link.forget_asks();
+        self.admit_cars();
         let left: BTreeSet<Topic> = std::mem::take(&mut self.topics);
         self.drain().await;
         self.follow_key().await;

@@ -1,19 +1,18 @@
-//! The writer: a task that makes batches of records durable, in order, and reports each
-//! commit.
+//! The writer makes batches of records durable beside the loop, and notices a journal that has gone.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use hailmesh_market::Record;
+use hailmesh_rt::{JoinHandle, JoinSet};
 use hailmesh_store::orders::OrderWrite;
 use hailmesh_store::{Error, Store};
-use tokio::sync::mpsc;
+use tokio::sync::{Notify, mpsc};
 
 use super::fail_point::{FailPoint, FailPoints};
 use crate::clock::Stopwatch;
 use crate::home_types::Mark;
-
-/// How often the node checks that it still has its journal. Without a connection to its server, it holds no lock.
-const VERIFY_INTERVAL: Duration = Duration::from_secs(2);
+use crate::journal_watch::JournalWatch;
 
 /// The store as the loop uses it. Tests of this crate can make it fail.
 #[derive(Debug, Clone)]
@@ -21,7 +20,7 @@ pub(crate) struct Journal {
     store: Store,
     points: Option<FailPoints>,
     #[cfg(test)]
-    pub(crate) faults: std::sync::Arc<crate::faults::Faults>,
+    pub(crate) faults: Arc<crate::faults::Faults>,
 }
 
 /// What becomes durable in one transaction.
@@ -48,7 +47,7 @@ impl Journal {
             store,
             points,
             #[cfg(test)]
-            faults: std::sync::Arc::default(),
+            faults: Arc::default(),
         }
     }
 
@@ -97,50 +96,79 @@ impl Journal {
     }
 }
 
-/// Starts the writer, which checks for disk space at the interval `look`. It ends when the sender of
-/// commits is dropped.
-pub(crate) fn spawn_writer(
-    journal: Journal,
-    look: Duration,
-) -> (mpsc::Sender<Commit>, mpsc::Receiver<WriterEvent>) {
-    let (commits, mut inbox) = mpsc::channel(1);
-    let (events, outbox) = mpsc::channel(1);
-    hailmesh_rt::spawn(async move {
-        let mut looks = hailmesh_rt::time::interval(look);
-        looks.set_missed_tick_behavior(hailmesh_rt::time::MissedTickBehavior::Delay);
-        let mut checked_at = hailmesh_rt::time::Instant::now();
-        loop {
-            let event = tokio::select! {
-                biased;
-                commit = inbox.recv() => {
-                    let Some(commit) = commit else { break };
-                    let watch = Stopwatch::start();
-                    let result = journal.append_all(commit).await;
-                    WriterEvent::Commit(result, watch.elapsed())
+#[derive(Default)]
+pub(crate) struct Writer {
+    /// There is only one commit at a time.
+    commit: Option<JoinHandle<WriterEvent>>,
+    watchdog: Option<(JoinSet<()>, mpsc::Receiver<WriterEvent>)>,
+    activity: Arc<Notify>,
+}
+
+impl Writer {
+    /// A writer that also checks the journal, at most once in each `tick`.
+    pub(crate) fn watching(journal: Journal, tick: Duration) -> Self {
+        let (events, inbox) = mpsc::channel(1);
+        let (mut task, activity) = (JoinSet::new(), Arc::new(Notify::new()));
+        let mut watch = JournalWatch::new(&journal.store, Arc::clone(&activity), tick);
+        task.spawn(async move {
+            loop {
+                watch.due().await;
+                let event = match (journal.store.verify().await, journal.store.room()) {
+                    // An outage matters only to the next write.
+                    (Ok(()) | Err(Error::Unavailable { .. }), Ok(())) => continue,
+                    (Ok(()) | Err(Error::Unavailable { .. }), Err(error)) => WriterEvent::Full(error),
+                    (Err(error), _) => WriterEvent::Lost(error),
+                };
+                let is_lost = matches!(event, WriterEvent::Lost(_));
+                let _ended = events.send(event).await;
+                // Another check would take the lock of a journal that its owner is restoring.
+                if is_lost {
+                    return journal.store.close().await;
                 }
-                _ = looks.tick() => {
-                    let mut verified = Ok(());
-                    if checked_at.elapsed() >= VERIFY_INTERVAL {
-                        verified = journal.store.verify().await;
-                        checked_at = hailmesh_rt::time::Instant::now();
-                    }
-                    match (verified, journal.store.room()) {
-                        // An outage matters only to the next write.
-                        (Ok(()) | Err(Error::Unavailable { .. }), Ok(())) => continue,
-                        (Ok(()) | Err(Error::Unavailable { .. }), Err(error)) => WriterEvent::Full(error),
-                        (Err(error), _) => WriterEvent::Lost(error),
-                    }
-                }
-            };
-            let is_lost = matches!(event, WriterEvent::Lost(_));
-            if events.send(event).await.is_err() {
-                break;
             }
-            // Another check would take the lock of a journal that its owner is restoring.
-            if is_lost {
-                journal.store.close().await;
-            }
+        });
+        Self { commit: None, watchdog: Some((task, inbox)), activity }
+    }
+
+    /// The node is at work, so its journal is checked soon.
+    pub(crate) fn note_activity(&self) {
+        self.activity.notify_one();
+    }
+
+    pub(crate) fn commit(&mut self, journal: Journal, commit: Commit) {
+        self.commit = Some(hailmesh_rt::spawn(async move {
+            let watch = Stopwatch::start();
+            let result = journal.append_all(commit).await;
+            WriterEvent::Commit(result, watch.elapsed())
+        }));
+    }
+
+    /// The result of the commit, or else of the next check that fails. Cancelling loses nothing.
+    pub(crate) async fn next(&mut self) -> WriterEvent {
+        if let Some(commit) = &mut self.commit {
+            let event = commit.await.unwrap_or_else(|error| {
+                let failure =
+                    Error::Unavailable { what: "the journal".to_owned(), detail: error.to_string() };
+                WriterEvent::Commit(Err(failure), Duration::ZERO)
+            });
+            self.commit = None;
+            return event;
         }
-    });
-    (commits, outbox)
+        if let Some((_, events)) = &mut self.watchdog
+            && let Some(event) = events.recv().await
+        {
+            return event;
+        }
+        std::future::pending().await
+    }
+
+    /// Ends the checks, and waits for the commit.
+    pub(crate) async fn finish(&mut self) {
+        if let Some((mut task, _)) = self.watchdog.take() {
+            task.shutdown().await;
+        }
+        if self.commit.is_some() {
+            self.next().await;
+        }
+    }
 }

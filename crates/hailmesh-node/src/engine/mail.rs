@@ -12,7 +12,7 @@ use hailmesh_wire::RejectReason;
 use hailmesh_wire::mail::MailFrame;
 use parking_lot::{Mutex, MutexGuard};
 use prometheus_client::registry::Registry;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, oneshot};
 
 use crate::platform::home::Home;
 use crate::status::metrics::MailMetrics;
@@ -25,8 +25,14 @@ pub(super) struct MailRequest {
     pub(super) frame: MailFrame,
     pub(super) peer: PeerKey,
     pub(super) origin: Origin,
-    pub(super) exchange: u64,
+    pub(super) reply: Reply,
     pub(super) net: net::Handle,
+}
+
+pub(super) enum Reply {
+    Exchange(u64),
+    /// To the cars of this fleet.
+    Local(oneshot::Sender<Vec<u8>>),
 }
 
 /// A frame with its time. A job without one only drops old mail.
@@ -101,11 +107,7 @@ impl MailKeeper {
         }
     }
 
-    async fn answer(
-        &mut self,
-        now: Timestamp,
-        MailRequest { frame, peer, origin, exchange, net }: MailRequest,
-    ) {
+    async fn answer(&mut self, now: Timestamp, MailRequest { frame, peer, origin, reply, net }: MailRequest) {
         let mut answer = self.store().answer(now, peer, origin, frame);
         if let Some(letter) = answer.change.take()
             && !self.write(letter).await
@@ -115,7 +117,12 @@ impl MailKeeper {
         if answer.is_limited {
             net.note_refused_mail();
         }
-        let _ended = net.send(net::Command::Reply { exchange, frame: answer.reply }).await;
+        match reply {
+            Reply::Exchange(exchange) => {
+                let _ = net.send(net::Command::Reply { exchange, frame: answer.reply }).await;
+            }
+            Reply::Local(reply) => drop(reply.send(answer.reply)),
+        }
     }
 
     /// Stores or deletes a letter, and returns whether that has worked.

@@ -8,60 +8,69 @@
 mod clock_steps;
 mod erasing;
 pub(crate) mod fail_point;
+pub(crate) mod fleet;
 mod guarded_rules;
 mod halting;
 pub(crate) mod journal;
+mod link;
 mod mail;
 mod network;
 pub(crate) mod proof_of_work;
 pub(crate) mod queue;
 mod reading;
+mod reporting;
 mod translate;
+mod upkeep;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use hailmesh_market::codes::{Refusal, RefusalKind};
+use hailmesh_market::coop::Ineligibility;
+use hailmesh_market::journal::RideName;
 use hailmesh_market::matching::TravelTime;
 use hailmesh_market::{
     Action, Config as MarketConfig, DriverProfile, Input, Keys, Marketplace, NoteCommand, OutboundId, Output,
-    Record, Response, Role, SideState, Update,
+    Record, Response, Role, SideState,
 };
 use hailmesh_net as net;
-use hailmesh_rt::time::{Duration, Instant, MissedTickBehavior, interval, sleep_until};
+use hailmesh_rt::time::{Duration, Instant, sleep_until};
 use hailmesh_store::orders::OrderWrite;
-use hailmesh_types::{GeoPoint, PeerKey, Timestamp};
-use hailmesh_wire::{AnyStatement, RideState, Topic};
+use hailmesh_types::{GeoPoint, PeerKey, PublicKey, Timestamp};
+use hailmesh_wire::{AnyStatement, Topic};
+use prometheus_client::registry::Registry;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::clock::Clock;
 use crate::error::{NodeError, StartError};
-use crate::events::{EventLog, NodeEvent};
+use crate::events::{EventLog, NodeEvent, Watcher};
 use crate::home_types::Mark;
 use crate::keys::IdentityKey;
 use crate::status::clock_skew::ClockSkew;
-use crate::status::diagnostics;
 use crate::status::metrics::Metrics;
 use crate::status::{Observations, Problem};
 use fail_point::FailPoint;
-use journal::{Journal, WriterEvent};
-use proof_of_work::Found;
+use fleet::{Eviction, Hub, ToCar, ToHub};
+use journal::{Journal, Writer, WriterEvent};
+use proof_of_work::Worker;
 use queue::Queue;
 
 pub(crate) use erasing::Erasing;
 pub(crate) use guarded_rules::RuleFaults;
 use halting::Halt;
+pub(crate) use link::Link;
 pub(crate) use mail::MailService;
-pub(crate) use network::{Current, Link};
+pub use reading::CarStatus;
 pub(crate) use reading::{EngineStatus, Lookup};
+pub(crate) use upkeep::Upkeep;
 
 /// Maximum number of events of the network in one turn.
 const EVENTS_PER_TURN: usize = 64;
-/// How often the loop checks the clock and updates the metrics.
+/// The least time between two rounds of upkeep.
 pub(crate) const TICK_INTERVAL: Duration = Duration::from_secs(1);
-/// How often the loop checks the clock and updates the metrics on battery.
+/// The same on battery.
 pub(crate) const BATTERY_TICK_INTERVAL: Duration = Duration::from_secs(10);
-/// How often the node stores good peers.
+/// How soon the node stores good peers after any has connected.
 const PEER_SAVE_INTERVAL: Duration = Duration::from_mins(1);
 /// How soon the node stores good peers after its start, and after the other side of a ride
 /// has connected. The peer has time to send its addresses, and a node that is killed early
@@ -84,7 +93,38 @@ pub(crate) enum Request {
     Reconnect,
     ExemptDesk(net::PeerId),
     Travel(Arc<dyn TravelTime>),
+    Watch(Arc<dyn Watcher>),
+    OfCar(Box<ToHub>),
+    OfFleet(Box<ToCar>),
     Shutdown,
+}
+
+/// The running service.
+#[derive(Debug, Clone)]
+pub(crate) struct Current {
+    pub(crate) handle: net::Handle,
+    pub(crate) registry: Arc<Registry>,
+}
+
+/// Who waits for the answer of an exchange.
+enum Asker {
+    Market(OutboundId),
+    /// The mail of a fleet's cars.
+    Post(oneshot::Sender<Vec<u8>>),
+}
+
+/// What ends the loop's wait.
+enum Turn {
+    Written(WriterEvent),
+    Reloaded(Result<Vec<Record>, hailmesh_store::Error>),
+    Erased(erasing::Erased),
+    Request(Option<Request>),
+    Work(proof_of_work::Found),
+    Timeout,
+    /// None when the service has ended.
+    Network(Option<()>),
+    Offers,
+    Upkeep,
 }
 
 /// An effect that happens when all earlier records are durable.
@@ -133,16 +173,14 @@ pub(crate) struct LastSettings {
 /// The state of the loop.
 pub(crate) struct Engine {
     pub(crate) identity: Identity,
-    pub(crate) config: MarketConfig,
+    pub(crate) config: Arc<MarketConfig>,
     pub(crate) clock: Clock,
     pub(crate) market: Marketplace,
     pub(crate) halt: Option<Halt>,
     pub(crate) journal: Journal,
     pub(crate) mark: Option<Mark>,
-    pub(crate) commits: mpsc::Sender<journal::Commit>,
-    pub(crate) written: mpsc::Receiver<WriterEvent>,
-    pub(crate) work: mpsc::UnboundedSender<hailmesh_market::WorkOrder>,
-    pub(crate) work_done: mpsc::Receiver<Found>,
+    pub(crate) writer: Writer,
+    pub(crate) worker: Worker,
     pub(crate) queue: Queue<Queued>,
     pub(crate) erasing: Erasing,
     pub(crate) link: Link,
@@ -158,8 +196,15 @@ pub(crate) struct Engine {
     /// The last measurement of the network, which a new marketplace gets again.
     pub(crate) path: hailmesh_market::NetworkPath,
     pub(crate) topics: BTreeSet<Topic>,
-    /// When the node next stores good peers.
-    pub(crate) remember_at: Instant,
+    pub(crate) upkeep: Upkeep,
+    /// What a fleet's own node does for its cars.
+    pub(crate) hub: Option<Box<Hub>>,
+    pub(crate) eviction: Eviction,
+    pub(crate) watcher: Option<Arc<dyn Watcher>>,
+    /// The verdict on the last message of gossip.
+    pub(crate) last_verdict: Option<hailmesh_market::Verdict>,
+    /// The revocations, the unknown issuer and the flaw of which the account has been told.
+    pub(crate) coop_news: (Vec<Arc<[u8]>>, Option<PublicKey>, Option<Ineligibility>),
     /// Whether the network has to take over the marketplace's new key.
     pub(crate) key_replaced: bool,
     /// Whether to rebuild the marketplace as soon as no commit is in progress.
@@ -178,66 +223,78 @@ pub(crate) struct Engine {
     pub(crate) last_error: Option<Problem>,
     pub(crate) log: Arc<EventLog>,
     pub(crate) metrics: Metrics,
-    /// How often the loop checks the clock and updates the metrics.
-    pub(crate) tick: Duration,
     pub(crate) requests: mpsc::Receiver<Request>,
 }
 
 impl Engine {
     /// Runs until the node is told to end, or every handle is dropped.
-    pub(crate) async fn run(mut self) -> Result<(), NodeError> {
-        let mut tick = interval(self.tick);
-        tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    pub(crate) async fn run(mut self: Box<Self>) -> Result<(), NodeError> {
         let mut ending: Option<Instant> = None;
         let mut handles_gone = false;
-        let mut events = Vec::with_capacity(EVENTS_PER_TURN);
-        loop {
-            if ending.is_some_and(|by| self.is_settled() || by <= Instant::now()) {
-                break;
-            }
-            let timeout = self.next_timeout().unwrap_or_else(|| Instant::now() + self.tick);
-            let remember_at = self.remember_at;
+        let mut events = Vec::new();
+        while !ending.is_some_and(|by| self.is_settled() || by <= Instant::now()) {
+            let timeout = self.next_timeout().into_iter().chain(ending).min();
+            let next_offers = self.hub.as_ref().and_then(|hub| hub.next_turn);
             // Callers wait for a rebuild, which would refuse them although the store works.
             let takes_requests = !handles_gone && !self.is_rebuilding();
-            tokio::select! {
+            let turn = tokio::select! {
                 biased;
-                Some(event) = self.written.recv() => self.on_written(event).await,
-                Some(result) = halting::reloaded(&mut self.halt) => {
-                    self.on_reloaded(result).await;
-                    self.forget_erased();
-                }
-                Some(Ok(erased)) = self.erasing.running.join_next() => self.on_erased(erased),
-                request = self.requests.recv(), if takes_requests => {
+                event = self.writer.next() => Turn::Written(event),
+                Some(result) = halting::reloaded(&mut self.halt) => Turn::Reloaded(result),
+                Some(Ok(erased)) = self.erasing.running.join_next() => Turn::Erased(erased),
+                () = until(next_offers) => Turn::Offers,
+                request = self.requests.recv(), if takes_requests => Turn::Request(request),
+                Some(found) = self.worker.next() => Turn::Work(found),
+                () = until(timeout) => Turn::Timeout,
+                is_running = self.link.events(&mut events, EVENTS_PER_TURN) => Turn::Network(is_running),
+                () = until(self.upkeep.due_at) => Turn::Upkeep,
+            };
+            let turn = match turn {
+                Turn::Request(request @ (Some(Request::Shutdown) | None)) => {
                     handles_gone = request.is_none();
-                    match request {
-                        Some(Request::Shutdown) | None if ending.is_none() => {
-                            ending = Some(Instant::now() + HANDSHAKE_GRACE);
-                            self.begin_end().await;
-                        }
-                        Some(request) => self.on_request(request).await,
-                        None => {}
-                    }
+                    let is_first = ending.is_none();
+                    ending.get_or_insert(Instant::now() + HANDSHAKE_GRACE);
+                    Turn::Request(is_first.then_some(Request::Shutdown))
                 }
-                Some((order, pow)) = self.work_done.recv() => self.input(Input::Work { order, pow }).await,
-                () = sleep_until(timeout) => self.input(Input::Timeout).await,
-                count = self.link.events(&mut events, EVENTS_PER_TURN) => {
-                    if count == 0 {
-                        self.on_network_ended().await;
-                    }
-                    for event in events.drain(..) {
-                        self.on_network(event).await;
-                    }
-                }
-                _ = tick.tick() => self.on_tick().await,
-                () = sleep_until(remember_at) => self.remember_peers(),
-            }
-            self.report_rule_faults();
-            if std::mem::take(&mut self.key_replaced) {
-                self.follow_key().await;
-            }
+                turn => turn,
+            };
+            // Boxed, so that a node that waits holds no room for its largest turn.
+            Box::pin(self.take_turn(turn, std::mem::take(&mut events))).await;
         }
-        self.end().await;
+        Box::pin(self.end()).await;
         Ok(())
+    }
+
+    async fn take_turn(&mut self, turn: Turn, events: Vec<net::Event>) {
+        // The machine may have slept since the last turn.
+        self.follow_clock().await;
+        match turn {
+            Turn::Written(event) => self.on_written(event).await,
+            Turn::Reloaded(result) => {
+                Box::pin(self.on_reloaded(result)).await;
+                self.forget_erased();
+            }
+            Turn::Erased(erased) => self.on_erased(erased),
+            Turn::Request(Some(request)) => self.on_request(request).await,
+            Turn::Work((order, pow)) => self.input(Input::Work { order, pow }).await,
+            Turn::Timeout => self.input(Input::Timeout).await,
+            Turn::Network(None) => self.on_network_ended().await,
+            Turn::Network(Some(())) => {
+                self.follow_uplink().await;
+                for event in events {
+                    self.on_network(event).await;
+                }
+            }
+            Turn::Offers => self.publish_due_offers().await,
+            Turn::Request(None) | Turn::Upkeep => {}
+        }
+        self.report_rule_faults();
+        if std::mem::take(&mut self.key_replaced) {
+            self.follow_key().await;
+        }
+        if self.upkeep.note_input() {
+            self.keep_up().await;
+        }
     }
 
     /// Carries out the effects of recovery, then the first commands of the user. While the
@@ -251,6 +308,10 @@ impl Engine {
         let store = if self.identity.role.is_some() { self.journal.check().await } else { Ok(()) };
         self.market.handle_input(self.clock.now(), Input::Addresses(self.link.offered()));
         self.collect().await;
+        self.admit_cars();
+        if store.is_ok() {
+            self.follow_uplink().await;
+        }
         for command in commands {
             self.remember_setting(command.clone());
             match self.market.execute(self.clock.now(), command) {
@@ -270,7 +331,7 @@ impl Engine {
     }
 
     /// Ends the node before the loop has begun.
-    pub(crate) async fn abandon(mut self) {
+    pub(crate) async fn abandon(mut self: Box<Self>) {
         self.link.shutdown().await;
     }
 
@@ -304,17 +365,23 @@ impl Engine {
 
     async fn collect(&mut self) {
         self.link.seek_far_cars(self.market.seeks_far_cars()).await;
-        self.link.need_relays(self.market.relay_needs()).await;
+        self.link.need_relays(self.relay_needs()).await;
         self.report_refusals();
         while let Some(output) = self.market.poll_output() {
             match output {
                 Output::Persist(records) => {
                     if records.iter().any(|record| matches!(record, Record::Bound(_) | Record::Peer { .. })) {
-                        self.remember_soon();
+                        self.remember_within(PEER_SAVE_DELAY);
                     }
-                    for ride in records.iter().filter_map(|record| self.market.ride_changed_by(record)) {
-                        self.log.changed_rides.add(ride);
+                    for record in &records {
+                        self.market
+                            .ride_changed_by(record)
+                            .into_iter()
+                            .for_each(|ride| self.note_change(ride));
                     }
+                    self.hub.iter().for_each(|hub| {
+                        hub.pass_evidence(&records, || Topic::evidence(&self.config.network))
+                    });
                     self.queue.push_batch(records);
                 }
                 Output::Judge { message, verdict } => self.judge(message, verdict).await,
@@ -327,14 +394,7 @@ impl Engine {
     pub(super) async fn flush(&mut self) {
         self.release().await;
         if let Some(commit) = self.queue.begin_commit() {
-            // There is only one commit at a time, so the channel has room. If the writer
-            // has ended, the store is gone.
-            if self.commits.try_send(commit).is_err() {
-                let detail = "the writer has ended".to_owned();
-                let what = self.journal.store().kind().to_owned();
-                self.halt_for(&hailmesh_store::Error::Unavailable { what, detail });
-                self.release().await;
-            }
+            self.writer.commit(self.journal.clone(), commit);
         }
     }
 
@@ -400,7 +460,7 @@ impl Engine {
                 self.link.send(net::Command::Publish { topic, data: bytes.to_vec() }).await;
             }
             Output::Send { ask, peer, addrs, frame } => {
-                self.link.ask(ask, peer, translate::hints(&addrs), frame).await;
+                self.link.ask(Asker::Market(ask), peer, translate::hints(&addrs), frame).await;
             }
             Output::Reply { exchange, frame } => self.link.reply(exchange, frame).await,
             Output::Subscribe(topic) => {
@@ -417,11 +477,7 @@ impl Engine {
             Output::Score { peer, score } => {
                 self.link.send(net::Command::SetScore { peer, score: f64::from(score) }).await;
             }
-            Output::Work(order) => {
-                if self.work.send(order).is_err() {
-                    tracing::warn!("the worker for proofs of work has ended");
-                }
-            }
+            Output::Work(order) => self.worker.begin(order),
             Output::Notify(update) => self.notify(update),
             // These outputs were handled before.
             Output::Persist(_) | Output::Judge { .. } => {}
@@ -433,47 +489,18 @@ impl Engine {
         message: hailmesh_market::MessageRef,
         verdict: hailmesh_market::Verdict,
     ) {
+        self.last_verdict = Some(verdict);
+        // The network knows nothing of what a fleet's node and its cars pass to each other.
+        if self.link.car.is_some() || self.hub.as_ref().is_some_and(|hub| hub.key == message.source) {
+            return;
+        }
         self.metrics.verdict(verdict);
         let (message, verdict) = (translate::token(message), translate::verdict(verdict));
         self.link.tap(net::Tapped::Judged { id: message.id, verdict });
         self.link.send(net::Command::Judge { message, verdict }).await;
     }
 
-    fn notify(&mut self, update: Update) {
-        let now = self.clock.now();
-        let view = update.ride().and_then(|ride| self.market.ride(ride, now));
-        match &update {
-            Update::Ride { ride, role, state, reason } => {
-                let reason = reason.as_ref().map_or_default(ToString::to_string);
-                tracing::info!(%ride, role = role.name(), %state, reason, "ride");
-                let firm = view.as_ref().filter(|_| *state == RideState::Firm);
-                self.metrics.ride(*role, *state, firm.and_then(|view| view.settle_ms));
-            }
-            Update::Asked { ride, .. } => tracing::info!(%ride, "a rider requests a ride: accept or decline"),
-            Update::FareDisputed { ride, .. } => tracing::info!(%ride, "the final fare needs consent"),
-            Update::OfferPublished { role, seq } => {
-                tracing::debug!(role = role.name(), seq, "offer published")
-            }
-            Update::OfferWithdrawn { role } => tracing::info!(role = role.name(), "offer withdrawn"),
-            Update::Evidence { accused, kind } => tracing::warn!(?accused, kind, "evidence of fraud"),
-            Update::Cloned { .. } => {
-                let hint = "stop every other copy of this home, then restart this node: it replaces its key";
-                self.problem("this home was copied or rolled back: its key signs nothing any more", hint);
-            }
-            Update::KeyReplaced { key } => tracing::info!(?key, "new shift key"),
-            Update::Seen { ride } => tracing::trace!(%ride, "the other side has told something new"),
-            Update::BoardingRefused { ride, .. } => tracing::warn!(%ride, "boarding was refused"),
-            notice => notice.message().into_iter().for_each(|message| tracing::info!("{}", message.text)),
-        }
-        self.key_replaced |= matches!(update, Update::KeyReplaced { .. });
-        let event = NodeEvent::Market(update);
-        self.link.city().into_iter().for_each(|city| city.observe_event(&event, view.as_ref()));
-        self.log.push_of(now, event, view);
-    }
-
     async fn on_request(&mut self, request: Request) {
-        // The first request after sleep may come before the next tick.
-        self.follow_clock().await;
         match request {
             Request::Execute(action, reply) => self.execute(*action, reply).await,
             Request::Read(reading) => self.read(reading).await,
@@ -489,7 +516,10 @@ impl Engine {
                     self.drain().await;
                 }
             }
-            Request::Shutdown => {}
+            Request::Watch(watcher) => self.watch(watcher),
+            Request::OfCar(request) => Box::pin(self.on_car(*request)).await,
+            Request::OfFleet(news) => Box::pin(self.on_fleet(*news)).await,
+            Request::Shutdown => self.begin_end().await,
         }
     }
 
@@ -505,7 +535,13 @@ impl Engine {
             let _ = reply.send(Err(Refusal::PositionWithoutFix.into()));
             return;
         }
-        let result = self.market.execute(self.clock.now(), action.clone());
+        let mut result = self.market.execute(self.clock.now(), action.clone());
+        if let (Err(Refusal::UnknownRide { ride }), Some(_)) = (&result, &self.link.car) {
+            if let Err(error) = Box::pin(self.reload(RideName::Id(*ride))).await {
+                return drop(reply.send(Err(error)));
+            }
+            result = self.market.execute(self.clock.now(), action.clone());
+        }
         self.link.city().into_iter().for_each(|city| city.observe_action(&action, &result));
         match action {
             Action::Note(note @ (NoteCommand::Card(_) | NoteCommand::Places(..))) => {
@@ -546,37 +582,6 @@ impl Engine {
         }
     }
 
-    async fn on_tick(&mut self) {
-        self.follow_clock().await;
-        self.erase_when_due();
-        self.mail.iter().for_each(|mail| mail.expire(self.clock.now()));
-        if self.link.city().is_none() && hailmesh_rt::fd_limit::none_left() {
-            self.on_lack_of_files();
-        }
-        let (now, snapshot) = (self.clock.now(), self.snapshot());
-        let mut urgent = diagnostics::urgent(&self.seen, &self.skew, now);
-        let flaw = self.market.own_flaw(now);
-        self.flawed_since = flaw.map(|_| self.flawed_since.unwrap_or(now));
-        let lasted_ms = self.flawed_since.map_or(0, |since| now.millis_since(since));
-        urgent.extend(diagnostics::urgent_flaw(flaw, &snapshot, lasted_ms));
-        for found in &urgent {
-            if !self.reported.contains(&found.name) {
-                self.problem(&found.what, &found.hint);
-            }
-        }
-        self.reported = urgent.iter().map(|found| found.name).collect();
-        self.metrics.observe(&snapshot, self.halt.is_some(), self.clock.uptime());
-        self.metrics.outside_peers(self.peers.len() - usize::from(self.is_desk_connected()));
-        #[cfg(test)]
-        if self.journal.faults.network.swap(false, std::sync::atomic::Ordering::SeqCst) {
-            self.link.shutdown().await;
-        }
-        self.link.retry(self.clock.now());
-        if self.link.is_down() {
-            self.on_network_ended().await;
-        }
-    }
-
     /// Logs a problem and reports it to the user; a lasting one is repeated only now and
     /// then.
     pub(super) fn problem(&mut self, what: &str, hint: &str) {
@@ -588,9 +593,7 @@ impl Engine {
         tracing::warn!(hint, "{what}");
         let problem = Problem { at, what: what.to_owned(), hint: hint.to_owned() };
         self.last_error = Some(problem.clone());
-        let event = NodeEvent::Problem(problem);
-        self.link.city().into_iter().for_each(|city| city.observe_event(&event, None));
-        self.log.push(at, event);
+        self.report(at, NodeEvent::Problem(problem), None);
     }
 
     /// Tells the marketplace that an exchange failed.
@@ -599,7 +602,9 @@ impl Engine {
     }
 
     async fn begin_end(&mut self) {
-        tracing::info!("shutting down");
+        if self.link.car.is_none() {
+            tracing::info!("shutting down");
+        }
         if self.halt.is_none() {
             // It fails only if the marketplace has been shut down before.
             let _ = self.market.execute(self.clock.now(), Action::Shutdown);
@@ -614,43 +619,41 @@ impl Engine {
             return true;
         }
         let bound = matches!(self.snapshot().state, SideState::Held | SideState::Committed);
-        !bound && self.queue.is_empty() && !self.market.is_exchanging_mail()
+        let has_offers = self.hub.as_ref().is_some_and(|hub| hub.next_turn.is_some());
+        !bound && !has_offers && self.queue.is_empty() && !self.market.is_exchanging_mail()
     }
 
-    async fn end(mut self) {
+    async fn end(&mut self) {
         if self.link.published() {
             hailmesh_rt::time::sleep(FLUSH_GRACE).await;
         }
-        let good = self.link.good_peers().await;
-        write_peers(self.journal.clone(), good).await;
+        let is_car = self.link.car.is_some();
+        if !is_car {
+            write_peers(self.journal.clone(), self.link.handle()).await;
+        }
         self.link.shutdown().await;
-        // The writer ends first, so that no commit is in progress when the store closes.
-        drop(self.commits);
-        while self.written.recv().await.is_some() {}
+        // No commit may be in progress when the store closes.
+        self.writer.finish().await;
         self.erasing.running.shutdown().await;
         self.journal.store().close().await;
-        tracing::info!("stopped");
-    }
-
-    /// Stores good peers soon.
-    pub(super) fn remember_soon(&mut self) {
-        self.remember_at = self.remember_at.min(Instant::now() + PEER_SAVE_DELAY);
-    }
-
-    fn remember_peers(&mut self) {
-        self.remember_at = Instant::now() + PEER_SAVE_INTERVAL;
-        let (journal, link) = (self.journal.clone(), self.link.handle());
-        hailmesh_rt::spawn(async move {
-            let good = link.good_peers().await;
-            write_peers(journal, good).await;
-        });
+        if !is_car {
+            tracing::info!("stopped");
+        }
     }
 }
 
-async fn write_peers(journal: Journal, good: Vec<(PeerKey, net::Multiaddr)>) {
+/// Waits until a time, or for ever.
+async fn until(time: Option<Instant>) {
+    match time {
+        Some(time) => sleep_until(time).await,
+        None => std::future::pending().await,
+    }
+}
+
+async fn write_peers(journal: Journal, network: net::Handle) {
     // The store ranks the last one highest, while the network gives the best first.
-    let peers: Vec<(PeerKey, String)> =
-        good.into_iter().rev().map(|(key, addr)| (key, addr.to_string())).collect();
+    let good = network.good_peers().await.into_iter().rev();
+    let peers: Vec<(PeerKey, String)> = good.map(|(key, addr)| (key, addr.to_string())).collect();
     if let Err(error) = journal.store().remember_peers(&peers).await {
         tracing::warn!(%error, "storing the peers failed");
     }

@@ -5,7 +5,7 @@ use std::sync::OnceLock;
 use futures::future::BoxFuture;
 use hailmesh_market::WorkOrder;
 use hailmesh_wire::{pow_challenge, pow_search};
-use tokio::sync::mpsc;
+use tokio::sync::{Semaphore, mpsc};
 
 /// Maximum number of proofs that may wait for the loop.
 const PENDING_PROOFS_MAX: usize = 64;
@@ -14,6 +14,8 @@ const TRIES_PER_BATCH: u64 = 1 << 14;
 
 /// Runs `pow_solve` for a challenge, its bits and the first candidate; none if it cannot.
 type WorkSolver = fn(Vec<u8>, u8, u64) -> BoxFuture<'static, Option<[u8; 8]>>;
+/// The threads on which all nodes of this process compute proofs.
+static THREADS: Semaphore = Semaphore::const_new(4);
 static SOLVER: OnceLock<WorkSolver> = OnceLock::new();
 
 /// Sets the proof-of-work solver for all nodes of this process. A browser has no blocking threads.
@@ -24,9 +26,26 @@ pub fn set_work_solver(solver: WorkSolver) {
 /// An order and its proof.
 pub(crate) type Found = (WorkOrder, [u8; 8]);
 
+/// Starts its task with the first order.
+#[derive(Default)]
+pub(crate) struct Worker(Option<(mpsc::UnboundedSender<WorkOrder>, mpsc::Receiver<Found>)>);
+
+impl Worker {
+    pub(crate) fn begin(&mut self, order: WorkOrder) {
+        if self.0.get_or_insert_with(spawn_worker).0.send(order).is_err() {
+            tracing::warn!("the worker for proofs of work has ended");
+        }
+    }
+
+    /// The next proof; none at once if none was ever ordered.
+    pub(crate) async fn next(&mut self) -> Option<Found> {
+        self.0.as_mut()?.1.recv().await
+    }
+}
+
 /// Starts the worker. It ends when either end of the queues is dropped. The queue of orders
 /// has no limit: the marketplace gives few at a time, and none may be lost.
-pub(crate) fn spawn_worker() -> (mpsc::UnboundedSender<WorkOrder>, mpsc::Receiver<Found>) {
+fn spawn_worker() -> (mpsc::UnboundedSender<WorkOrder>, mpsc::Receiver<Found>) {
     let (orders, mut inbox) = mpsc::unbounded_channel::<WorkOrder>();
     let (outbox, found) = mpsc::channel(PENDING_PROOFS_MAX);
     hailmesh_rt::spawn(async move {
@@ -49,6 +68,7 @@ async fn find(order: &WorkOrder, wanted: impl Fn() -> bool) -> Option<[u8; 8]> {
     }
     while wanted() {
         let piece = move || pow_search(network, &signer, cell, issued, bits, first, TRIES_PER_BATCH);
+        let _thread = THREADS.acquire().await;
         let found = hailmesh_rt::spawn_blocking(piece).await.ok()?;
         if found.is_some() {
             return found;

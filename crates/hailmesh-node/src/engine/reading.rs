@@ -3,9 +3,9 @@
 use hailmesh_market::Role;
 use hailmesh_market::coop::Ineligibility;
 use hailmesh_market::matching::{Candidate, DRIVE_MAX, DriverWant, Query, RiderWant, free_at};
-use hailmesh_market::{Marketplace, RideOrder, Snapshot};
-use hailmesh_types::{GeoPoint, PublicKey, SEATS_MAX, Seats, Timestamp};
-use hailmesh_wire::{DriverOffer, RiderOffer, Topic};
+use hailmesh_market::{Marketplace, RideId, RideOrder, Snapshot};
+use hailmesh_types::{GeoPoint, PeerKey, PublicKey, SEATS_MAX, Seats, Timestamp};
+use hailmesh_wire::{Address, DriverOffer, RiderOffer, Topic};
 use tokio::sync::oneshot;
 
 use super::{Engine, Queued};
@@ -70,6 +70,24 @@ pub(crate) struct EngineStatus {
     pub(crate) lacks_fix: bool,
     pub(crate) topics: Vec<Topic>,
     pub(crate) flaw: Option<Ineligibility>,
+    /// The transport identity and the addresses of a fleet's car, which are not those of the service that it shows.
+    pub(crate) of_car: Option<(PeerKey, Vec<Address>)>,
+}
+
+/// How a driver is doing, without a question to the network.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct CarStatus {
+    /// The state of the marketplace.
+    pub snapshot: Snapshot,
+    /// The open rides and requests, the newest first; none while the node has halted.
+    pub open_rides: Option<Vec<RideId>>,
+    /// Why the co-op's riders do not take the car.
+    pub flaw: Option<Ineligibility>,
+    /// Whether a fleet's car has no address at which riders could reach it.
+    pub is_unreachable: bool,
+    /// Whether the car has a position that counts.
+    pub is_positioned: bool,
 }
 
 impl Engine {
@@ -108,6 +126,18 @@ impl Engine {
             lacks_fix: self.last.lacks_fix,
             topics: self.topics.iter().cloned().collect(),
             flaw: self.market.own_flaw(now),
+            of_car: self.link.car.as_ref().and_then(|car| Some((car.key()?, self.link.offered()))),
+        }
+    }
+
+    pub(crate) fn car_status(&self) -> CarStatus {
+        let open = self.market.ride_index().filter(|(_, state, _)| state.is_open()).map(|(ride, ..)| ride);
+        CarStatus {
+            snapshot: self.snapshot(),
+            open_rides: self.halt.is_none().then(|| open.collect()),
+            flaw: self.market.own_flaw(self.clock.now()),
+            is_positioned: self.last.position.is_some() && !self.last.lacks_fix,
+            is_unreachable: self.link.car.is_some() && self.link.offered().is_empty(),
         }
     }
 

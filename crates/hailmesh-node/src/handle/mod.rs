@@ -2,6 +2,7 @@
 
 mod contacts;
 mod coop;
+mod fleet;
 pub(crate) mod history;
 mod notes;
 mod orders;
@@ -53,7 +54,8 @@ pub(crate) struct Shared {
     /// For reading ended rides and orders only.
     pub(crate) journal: Store,
     pub(crate) signatures: Arc<dyn Signatures>,
-    pub(crate) registry: Registry,
+    pub(crate) registry: Arc<Registry>,
+    pub(crate) is_car: bool,
     pub(crate) log: Arc<EventLog>,
     pub(crate) current: watch::Receiver<Current>,
     pub(crate) closed: watch::Receiver<bool>,
@@ -133,7 +135,11 @@ impl NodeHandle {
     /// # Errors
     /// [`NodeError::Store`] while the store does not work.
     pub async fn ride(&self, ride: RideId) -> Result<Option<RideView>, NodeError> {
-        let view = self.ask_durably(move |market, now| market.ride(ride, now)).await?;
+        let mut view = self.ask_durably(move |market, now| market.ride(ride, now)).await?;
+        if view.is_none() && self.shared.is_car {
+            self.reload(ride).await?;
+            view = self.ask_durably(move |market, now| market.ride(ride, now)).await?;
+        }
         if view.as_ref().is_some_and(|view| !lacks_statements(view)) {
             return Ok(view);
         }
@@ -196,8 +202,12 @@ impl NodeHandle {
     fn complete(&self, core: EngineStatus, peers: &[PeerInfo], mesh_peers: usize) -> NodeStatus {
         let shared = &*self.shared;
         let net = self.net();
+        let (local, addresses) = match &core.of_car {
+            Some((key, addresses)) => (*key, addresses.iter().map(|it| it.as_bytes().to_vec()).collect()),
+            None => (net.local_peer(), net.addresses()),
+        };
         let addresses: Vec<Multiaddr> =
-            net.addresses().into_iter().filter_map(|bytes| Multiaddr::try_from(bytes).ok()).collect();
+            addresses.into_iter().filter_map(|bytes| Multiaddr::try_from(bytes).ok()).collect();
         let reachability = status::reachability(&net, &addresses);
         let hindrance = status::hindrance(&net, peers);
         let is_far = peers.iter().flat_map(|peer| &peer.addrs).any(status::is_far);
@@ -227,7 +237,7 @@ impl NodeHandle {
             version: env!("CARGO_PKG_VERSION"),
             role: shared.role,
             network: shared.network.clone(),
-            peer_id: peer_id(&net.local_peer()),
+            peer_id: peer_id(&local),
             key: core.snapshot.key,
             listen: net.listeners(),
             reachability: reachability.to_string(),
@@ -334,7 +344,7 @@ impl NodeHandle {
     #[must_use]
     pub fn metrics_text(&self) -> String {
         let current = self.shared.current.borrow().registry.clone();
-        crate::status::metrics::text(&[&self.shared.registry, &current])
+        crate::status::metrics::text(&[&*self.shared.registry, &current])
     }
 
     /// Ends the node: withdraws its offer, finishes the handshake in flight (at most 5 s),
@@ -368,7 +378,7 @@ impl NodeHandle {
     }
 
     /// Asks the event loop, which answers at once.
-    async fn ask_engine<T: Send + 'static>(
+    pub(crate) async fn ask_engine<T: Send + 'static>(
         &self,
         look: impl FnOnce(&mut Engine) -> T + Send + 'static,
     ) -> Result<T, NodeError> {

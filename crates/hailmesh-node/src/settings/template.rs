@@ -305,7 +305,11 @@ const PLAIN: &[Key] = &[
         None,
         "The longest drive to a pickup, ms, 60000 to 7200000: riders ask no car beyond it, and drivers invite and accept no rider beyond it.",
     ),
-    key("policy.listen_crowd", None, "A busy driver stops listening when it knows this many live offers."),
+    key(
+        "policy.listen_crowd",
+        None,
+        "Without a relay, a busy node stops listening only when it knows this many live offers.",
+    ),
     key(
         "policy.idle_crowd",
         None,

@@ -1,34 +1,40 @@
 //! Starts a node from its settings.
 
+mod fleet;
+
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
+use hailmesh_market::limits::Rate;
 use hailmesh_market::rules::NodeRules;
 use hailmesh_market::{Action, Marketplace, NetworkPath, Record, Role};
 use hailmesh_net as net;
 use hailmesh_rt::JoinHandle;
-use hailmesh_store::{Options, Store, StoreUrl};
+use hailmesh_store::{Store, StoreUrl};
 use hailmesh_types::{PeerKey, Private, Timestamp};
 use hailmesh_wire::Ed25519;
 use hailmesh_wire::limits::RELAY_TOPICS_MAX;
 use prometheus_client::registry::Registry;
 use tokio::sync::{mpsc, watch};
+use tracing::Instrument as _;
 use zeroize::Zeroizing;
 
+pub use self::fleet::{FleetJournal, FleetNode};
 use crate::clock::Clock;
 use crate::contacts::{CONTACTS_KEPT, Retention};
 use crate::engine::fail_point::FailPoints;
-use crate::engine::journal::{Journal, spawn_writer};
-use crate::engine::proof_of_work::spawn_worker;
+use crate::engine::fleet::{CarLink, Directory, Eviction, Hub};
+use crate::engine::journal::{Journal, Writer};
+use crate::engine::proof_of_work::Worker;
 use crate::engine::queue::Queue;
 use crate::engine::{
-    BATTERY_TICK_INTERVAL, Engine, Erasing, Identity, LastSettings, Link, MailService, Queued, RuleFaults,
-    TICK_INTERVAL,
+    BATTERY_TICK_INTERVAL, Engine, Erasing, Identity, LastSettings, Link, MailService, PEER_SAVE_DELAY,
+    Queued, RuleFaults, TICK_INTERVAL, Upkeep,
 };
 use crate::error::{NodeError, StartError};
-use crate::events::EventLog;
+use crate::events::{CAR_EVENTS_KEPT, EVENTS_KEPT, EventLog};
 use crate::handle::{NodeHandle, Shared};
-use crate::home_types::{ABSENT_MARK, Losses, Mark, agree};
+use crate::home_types::{ABSENT_MARK, Losses, Mark, agree, mark_after};
 use crate::keys::{IdentityKey, peer_of};
 use crate::platform::home::{Home, HomeLock};
 use crate::settings::Settings;
@@ -39,6 +45,9 @@ use crate::status::metrics::Metrics;
 
 /// Maximum number of requests that may wait for the loop.
 const PENDING_REQUESTS_MAX: usize = 256;
+
+/// A relay limits the offers of a peer only in each topic and by its share of the verifications: it may be a fleet.
+const RELAYED_OFFER_RATE: Rate = Rate::per_second(2_000, 8_000);
 
 /// The configuration of a node's start.
 #[derive(Debug)]
@@ -83,8 +92,23 @@ pub struct StartOptions {
     pub shift_starts: Vec<hailmesh_types::Cell>,
     /// The simulated city in which the node runs.
     pub simulation: Option<Simulation>,
-    /// Whether a journal on Postgres shares its connection with other nodes of this process.
-    pub shares_connections: bool,
+    /// A callback for the node's commits, for tests that kill the process at one of them.
+    pub fail_points: Option<FailPoints>,
+    /// What the node is to a fleet.
+    fleet: Option<InFleet>,
+}
+
+/// A node that runs on a part of a fleet's journal.
+#[derive(Debug)]
+struct InFleet {
+    store: Store,
+    member: Member,
+}
+
+#[derive(Debug)]
+enum Member {
+    Node(Arc<Directory>),
+    Car { name: String, fleet: FleetNode, is_lost: bool },
 }
 
 /// The entry point for starting a node.
@@ -108,23 +132,6 @@ impl Node {
     /// [`StartError`]; no node runs then, and no ride on disk has changed.
     pub fn start(config: NodeConfig) -> BoxFuture<'static, Started> {
         Self::start_with_clock(config, Clock::start())
-    }
-
-    /// Opens a home's one journal by the rules of a node's, for a fleet, which runs no node on it. The caller holds the
-    /// home's lock.
-    ///
-    /// # Errors
-    /// As [`Node::start`].
-    pub async fn open_journal(
-        settings: &Settings,
-        home: &Home,
-        identity: &IdentityKey,
-    ) -> Result<Store, StartError> {
-        let (store, _) = open_store(Some(Role::Driver), settings, Some(home), identity, true).await?;
-        if let Some(marks) = Marks::compare(Some(home), &store).await? {
-            marks.write(&store).await?;
-        }
-        Ok(store)
     }
 
     /// Starts a node in a browser, which has opened the journal itself and has no home. A driver is offline
@@ -171,7 +178,7 @@ impl Node {
         change: impl FnOnce(&mut net::Config) + Send + 'static,
     ) -> BoxFuture<'static, Started> {
         let clock = options.simulation.as_ref().map_or_else(Clock::start, |city| Clock::simulated(city.now));
-        boxed(config, clock, None, options, Box::new(change))
+        boxed(config, clock, options.fail_points.clone(), options, Box::new(change))
     }
 
     /// Starts a node like [`Node::start_with_network`], with a callback for its commits, for tests that
@@ -207,9 +214,8 @@ async fn open_store(
     settings: &Settings,
     home: Option<&Home>,
     identity: &IdentityKey,
-    shares_connections: bool,
 ) -> Result<(Store, Losses), StartError> {
-    let options = Options { shares_connections, ..settings.store.options() };
+    let options = settings.store.options();
     let url: StoreUrl = settings.store_url(home.map(Home::dir)).parse()?;
     match home.filter(|_| role.is_some()) {
         Some(home) => home.open_store(&url, &identity.public(), options).await,
@@ -226,17 +232,25 @@ pub(crate) async fn start(
     options: StartOptions,
     change: Change,
 ) -> Result<(NodeHandle, JoinHandle<Result<(), NodeError>>, Journal), StartError> {
-    let NodeConfig { role, settings, home, identity, mut registry } = config;
+    let NodeConfig { role, settings, home, identity, registry } = config;
     settings.check()?;
     let mut market_config = settings.market_config()?;
     if role.is_none() {
         market_config.limits.topics = RELAY_TOPICS_MAX;
+        market_config.limits.peer = RELAYED_OFFER_RATE;
     }
+    market_config.evicts_rides = role.is_some() && options.fleet.is_some();
     let lock = home.as_ref().map(Home::lock).transpose()?;
     let is_browser = of_browser.is_some();
-    let (store, losses) = match of_browser.or_else(|| Some(options.simulation.as_ref()?.store.clone())) {
+    let span = match &options.fleet {
+        Some(InFleet { member: Member::Car { name, .. }, .. }) => tracing::warn_span!("car", name),
+        _ => tracing::Span::none(),
+    };
+    let given =
+        options.simulation.as_ref().map(|city| &city.store).or(options.fleet.as_ref().map(|it| &it.store));
+    let (store, losses) = match of_browser.or_else(|| given.cloned()) {
         Some(store) => (store, Losses::default()),
-        None => open_store(role, &settings, home.as_ref(), &identity, options.shares_connections).await?,
+        None => open_store(role, &settings, home.as_ref(), &identity).await?,
     };
     let journal = Journal::new(store, points);
     let closed = watch::Sender::new(false);
@@ -248,7 +262,7 @@ pub(crate) async fn start(
         journal: &journal,
         closed: &closed,
     };
-    let opened = opening.open(identity, clock, market_config, options, &mut registry, change).await;
+    let opened = opening.open(identity, clock, Arc::new(market_config), options, registry, change).await;
     let (engine, shared, requests) = match opened {
         Ok(opened) => opened,
         Err(error) => {
@@ -258,13 +272,13 @@ pub(crate) async fn start(
         }
     };
     let end = End { closed, log: Arc::clone(&shared.log) };
-    let handle = NodeHandle { requests, shared: Arc::new(Shared { registry, losses, ..shared }) };
-    let task = hailmesh_rt::spawn(run(engine, lock, end));
+    let handle = NodeHandle { requests, shared: Arc::new(Shared { losses, ..shared }) };
+    let task = hailmesh_rt::spawn(run(engine, lock, end).instrument(span));
     Ok((handle, task, journal))
 }
 
 /// Runs the loop and holds the lock of the home; then it signals the end.
-async fn run(engine: Engine, lock: Option<HomeLock>, end: End) -> Result<(), NodeError> {
+async fn run(engine: Box<Engine>, lock: Option<HomeLock>, end: End) -> Result<(), NodeError> {
     let outcome = engine.run().await;
     drop(lock);
     drop(end);
@@ -284,7 +298,7 @@ impl Drop for End {
     }
 }
 
-type Opened = (Engine, Shared, mpsc::Sender<crate::engine::Request>);
+type Opened = (Box<Engine>, Shared, mpsc::Sender<crate::engine::Request>);
 
 /// The parts of a node that is starting.
 struct Opening<'a> {
@@ -301,21 +315,30 @@ impl Opening<'_> {
         &self,
         key: IdentityKey,
         clock: Clock,
-        market_config: hailmesh_market::Config,
+        market_config: Arc<hailmesh_market::Config>,
         options: StartOptions,
-        registry: &mut Registry,
+        mut registry: Registry,
         change: Change,
     ) -> Result<Opened, StartError> {
         let Self { role, is_browser, settings, home, journal, closed } = *self;
-        let StartOptions { mut rules, is_offline, periods, coop_prices, shift_starts, simulation, .. } =
-            options;
+        let StartOptions {
+            mut rules, is_offline, periods, coop_prices, shift_starts, simulation, fleet, ..
+        } = options;
+        let is_in_fleet = fleet.is_some();
+        let (directory, car) = match fleet.map(|fleet| fleet.member) {
+            Some(Member::Node(directory)) => (Some(directory), None),
+            Some(Member::Car { name, fleet, is_lost }) => (None, Some((name, fleet, is_lost))),
+            None => (None, None),
+        };
+        let fleet = car.as_ref().map(|(_, fleet, _)| fleet.clone());
         let random = |purpose| random(simulation.as_ref(), purpose);
         let signatures =
             simulation.as_ref().map_or_else(|| Arc::new(Ed25519) as _, |city| Arc::clone(&city.signatures));
         #[cfg(test)]
         let clock = clock.faulty(&journal.faults);
-        let marks = Marks::compare(home, journal.store()).await?;
-        let lost = marks.as_ref().is_some_and(|marks| marks.lost);
+        // A fleet has one mark for all its nodes.
+        let marks = Marks::compare(home.filter(|_| !is_in_fleet), journal.store()).await?;
+        let lost = marks.as_ref().is_some_and(|marks| marks.lost) || matches!(car, Some((.., true)));
         if let Some(home) = home.filter(|_| lost) {
             tracing::warn!(
                 "the journal of {} is not that of the last run (restored, copied, lost, or kept in memory), so \
@@ -329,6 +352,7 @@ impl Opening<'_> {
                 "this home comes from another host: the node offers no rides for two refresh periods (P11.9)"
             );
         }
+        let new_host = new_host || fleet.as_ref().is_some_and(|fleet| fleet.0.is_on_new_host);
         let records = journal.store().load().await?;
         let (retention, contacts_spared_until) = match settings.store.retention()? {
             Some(retention) => (retention, Timestamp::MIN),
@@ -374,14 +398,16 @@ impl Opening<'_> {
         market.set_rules(rule_faults.guard(rules));
         simulation.iter().for_each(|city| market.set_travel_time(Arc::clone(&city.travel)));
         // Until the first ping has returned.
-        let path = NetworkPath::new(hailmesh_types::Duration::ZERO, false);
+        let path = NetworkPath::new(hailmesh_types::Duration::ZERO, car.is_some());
         market.set_path(path);
         let seed = market.transport_seed().map_or(own_seed, |seed| Zeroizing::new(seed.0));
         let tick = if settings.network.saver { BATTERY_TICK_INTERVAL } else { TICK_INTERVAL };
-        let (commits, written) = spawn_writer(journal.clone(), tick);
-        let (work, work_done) = spawn_worker();
+        // A fleet checks its journal itself, and one in memory cannot get lost.
+        let is_watched = !is_in_fleet && journal.store().has_durable_orders();
+        let writer = if is_watched { Writer::watching(journal.clone(), tick) } else { Writer::default() };
         let (requests, inbox) = mpsc::channel(PENDING_REQUESTS_MAX);
-        let log = EventLog::new(&*random("events")?);
+        let log =
+            EventLog::new(&*random("events")?, if car.is_some() { CAR_EVENTS_KEPT } else { EVENTS_KEPT });
         let mail_seed = random("mail")?;
         let mut start = Start { market, queue: Queue::default() };
         // A key may sign or be named only when it is durable (W9).
@@ -391,19 +417,34 @@ impl Opening<'_> {
         if let Some(marks) = &marks {
             marks.write(journal.store()).await?;
         }
-        let mut network = network_config(role, settings, journal.store()).await?;
-        if let Some(phones) = settings.network.relay_phones.filter(|_| role.is_none()) {
-            network.limits = net::Limits::for_phones(phones);
-        }
-        change(&mut network);
-        let phones = network.limits.relayed_peers;
-        // P15.16: the same ports under a new key would link two shifts. Invite lines end with their key, too.
-        let keeps_key = role.is_none() || stored_keys.contains(&peer_of(&seed));
-        let has_open_ride = start.market.rides(now).iter().any(|ride| ride.state.is_open());
-        let keeps_ports = keeps_key || has_open_ride;
-        let city = simulation.map(|city| city.link);
-        let link =
-            Link::start(network, seed, home.cloned(), city, role == Some(Role::Driver), keeps_ports).await?;
+        let hub = directory.clone().map(|directory| Box::new(Hub::new(directory, peer_of(&seed))));
+        let (link, mail) = if let Some((name, fleet, _)) = car {
+            let car = CarLink::new(Arc::clone(&fleet.0.berth), name, requests.downgrade(), &start.market);
+            (Link::of_car(car, seed).await?, None)
+        } else {
+            let mut network = network_config(role, settings, journal.store()).await?;
+            if let Some(phones) = settings.network.relay_phones.filter(|_| role.is_none()) {
+                network.limits = net::Limits::for_phones(phones);
+            }
+            network.fleet = directory.map(|directory| net::FleetRole::Node(directory));
+            change(&mut network);
+            let phones = network.limits.relayed_peers;
+            // P15.16: the same ports under a new key would link two shifts. Invite lines end with their key, too.
+            let keeps_key = role.is_none() || stored_keys.contains(&peer_of(&seed));
+            let has_open_ride = start.market.rides(now).iter().any(|ride| ride.state.is_open());
+            let (city, is_driver) = (simulation.map(|city| city.link), role == Some(Role::Driver));
+            let link = Link::start(network, seed, home.cloned(), city, is_driver, keeps_key || has_open_ride)
+                .await?;
+            (
+                link,
+                role.is_none().then(|| MailService::start(home.cloned(), phones, &mail_seed, &mut registry)),
+            )
+        };
+        let (metrics, registry) = match &fleet {
+            Some(fleet) => (fleet.0.metrics.clone(), Arc::clone(&fleet.node().shared.registry)),
+            None => (Metrics::register(&mut registry), Arc::new(registry)),
+        };
+        let remember_at = fleet.is_none().then(|| hailmesh_rt::time::Instant::now() + PEER_SAVE_DELAY);
         let Start { market, queue } = start;
         let shared = Shared {
             role,
@@ -417,12 +458,13 @@ impl Opening<'_> {
             losses: Losses::default(),
             journal: journal.store().clone(),
             signatures,
-            registry: Registry::default(),
+            registry,
+            is_car: fleet.is_some(),
             log: Arc::clone(&log),
-            current: link.watch(),
+            current: link.current().subscribe(),
             closed: closed.subscribe(),
         };
-        let mut engine = Engine {
+        let mut engine = Box::new(Engine {
             identity,
             config: market_config,
             clock,
@@ -430,21 +472,24 @@ impl Opening<'_> {
             halt: None,
             journal: journal.clone(),
             mark: marks.map(|marks| marks.mark),
-            commits,
-            written,
-            work,
-            work_done,
+            writer,
+            worker: Worker::default(),
             queue,
             erasing: Erasing::new(retention, contacts_spared_until, now),
             link,
-            mail: role.is_none().then(|| MailService::start(home.cloned(), phones, &mail_seed, registry)),
+            mail,
             mail_relays: std::collections::BTreeSet::new(),
             relay_groups: Vec::new(),
             peers: std::collections::BTreeMap::new(),
             connected_since: None,
             path,
             topics: std::collections::BTreeSet::new(),
-            remember_at: hailmesh_rt::time::Instant::now() + crate::engine::PEER_SAVE_DELAY,
+            upkeep: Upkeep::new(tick, remember_at),
+            hub,
+            eviction: Eviction::default(),
+            watcher: None,
+            last_verdict: None,
+            coop_news: Default::default(),
             key_replaced: false,
             rebuild_due: false,
             seen: Observations::default(),
@@ -456,10 +501,9 @@ impl Opening<'_> {
             offer_out: None,
             last_error: None,
             log,
-            metrics: Metrics::register(registry),
-            tick,
+            metrics,
             requests: inbox,
-        };
+        });
         if let Err(error) = engine.begin(first_commands(role, settings, is_offline)?).await {
             engine.abandon().await;
             return Err(error);
@@ -561,7 +605,7 @@ impl<'a> Marks<'a> {
         let file = home.start_marks()?;
         let journal = store.start_mark().await?;
         let lost = !agree(journal, &file);
-        Ok(Some(Self { home, journal, mark: *random(None, "mark")?, lost }))
+        Ok(Some(Self { home, journal, mark: mark_after(journal, *random(None, "mark")?), lost }))
     }
 
     /// Writes the new mark to both. The file keeps the old one until the journal has the

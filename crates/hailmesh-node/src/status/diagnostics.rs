@@ -21,6 +21,8 @@ pub struct Finding {
     pub name: &'static str,
     /// Whether the node cannot find others, or be found by them, until the problem is solved.
     pub blocks: bool,
+    /// Whether something has failed. A node that only waits for its first peer or position is blocked, but not out of order.
+    pub is_outage: bool,
     /// The description of the problem.
     pub what: String,
     /// What the user can do about the problem.
@@ -29,11 +31,15 @@ pub struct Finding {
 
 impl Finding {
     fn new(name: &'static str, what: impl Into<String>, hint: impl Into<String>) -> Self {
-        Self { name, blocks: false, what: what.into(), hint: hint.into() }
+        Self { name, blocks: false, is_outage: false, what: what.into(), hint: hint.into() }
     }
 
     fn blocking(name: &'static str, what: impl Into<String>, hint: impl Into<String>) -> Self {
         Self { blocks: true, ..Self::new(name, what, hint) }
+    }
+
+    fn outage(name: &'static str, what: impl Into<String>, hint: impl Into<String>) -> Self {
+        Self { is_outage: true, ..Self::blocking(name, what, hint) }
     }
 }
 
@@ -86,7 +92,7 @@ const OTHER_VERSION_MS: u64 = 600_000;
 
 /// A driver is given a credential within this time of its start, or of the revocation of its former one,
 /// milliseconds.
-const CREDENTIAL_COMES_MS: u64 = 3_000;
+pub(crate) const CREDENTIAL_COMES_MS: u64 = 3_000;
 
 /// Every node listens to evidence.
 const EVIDENCE_TOPICS: usize = 1;
@@ -146,13 +152,13 @@ fn store(facts: &Facts<'_>) -> Option<Finding> {
         Some(why) => ("store", why, "the node continues by itself as soon as it can write to the store"),
         None => ("signing", why, "see the last error for what to do"),
     };
-    Some(Finding::blocking(name, format!("this node signs and offers nothing: {why}"), hint))
+    Some(Finding::outage(name, format!("this node signs and offers nothing: {why}"), hint))
 }
 
 fn files(seen: &Observations, now: Timestamp) -> Option<Finding> {
     seen.files.filter(|at| now.millis_since(*at) < FILES_MS)?;
     let limit = hailmesh_rt::fd_limit::limit().map_or_default(|limit| format!(" ({limit} are allowed)"));
-    Some(Finding::blocking("files", format!("this process has too many open files{limit}"), FILES_HINT))
+    Some(Finding::outage("files", format!("this process has too many open files{limit}"), FILES_HINT))
 }
 
 /// Each phone takes one of a relay's open files.
@@ -183,7 +189,7 @@ fn clock(skew: &ClockSkew, now: Timestamp) -> Option<Finding> {
         1 => ("that of the only other node that offers", "set the one that is wrong, best with NTP"),
         _ => ("those of the others", "set it, best with NTP"),
     };
-    Some(Finding::blocking(
+    Some(Finding::outage(
         "clock",
         format!("the clock of this machine is {by} {side} {whose}, so others reject its statements"),
         hint,
@@ -210,7 +216,7 @@ fn reach(facts: &Facts<'_>) -> Option<Finding> {
         facts.snapshot.role == Some(Role::Driver) && facts.limits_reached.contains(&"reservations");
     let what = match facts.reachability {
         Reachability::Nowhere | Reachability::ThisMachine | Reachability::ThisNetwork if is_turned_away => {
-            return Some(Finding::blocking(
+            return Some(Finding::outage(
                 "reservation",
                 "riders cannot reach this car: its relay is full",
                 "the node keeps asking; tell the relay's operator to raise network.relay_phones",
@@ -260,7 +266,7 @@ fn peers(facts: &Facts<'_>, found: &mut Vec<Finding>) {
         return;
     }
     for (address, reason) in &facts.seen.bootstrap_failed {
-        found.push(Finding::blocking(
+        found.push(Finding::outage(
             "peers",
             format!("bootstrap address {address} does not answer ({reason})"),
             "check that its node runs",
@@ -314,7 +320,7 @@ fn position(facts: &Facts<'_>) -> Option<Finding> {
     (facts.snapshot.role == Some(Role::Driver) && !facts.positioned).then(|| {
         if facts.lacks_fix {
             let hint = "check that gpsd runs, that the receiver sees the sky, and that this machine's clock is right";
-            return Finding::blocking("position", "the GPS receiver has no fix, so this node offers no rides", hint);
+            return Finding::outage("position", "the GPS receiver has no fix, so this node offers no rides", hint);
         }
         let hint = "`hailmesh here LAT,LON` says where the car is";
         Finding::blocking("position", "this node has no position, so it offers no rides", hint)

@@ -29,7 +29,7 @@ labels!(ByRide { role, state });
 labels!(ByResult { role, result });
 
 /// The metrics of a node.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct Metrics {
     offers: Family<BySide, Gauge>,
     heard: Family<ByStep, Counter>,

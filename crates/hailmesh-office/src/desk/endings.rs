@@ -4,9 +4,9 @@ use hailmesh_coop::booking::{
     Booking, BookingId, BookingNews, BookingState, Desk, ProposedEnding, RidersAnswer, Settlement,
     SettlingCar,
 };
-use hailmesh_coop::watcher::RideReport;
 use hailmesh_node::market::codes::Refusal;
 use hailmesh_node::market::{Action, Correction};
+use hailmesh_order::RideReport;
 use hailmesh_types::Amount;
 use hailmesh_wire::{RideAccount, RideEnding, TypedSum};
 

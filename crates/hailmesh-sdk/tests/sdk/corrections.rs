@@ -150,7 +150,7 @@ fn a_proposal_does_not_turn_a_fee_for_cancelling_into_a_signed_fare() {
     alone_in_a_city(async |city| {
         let (job, ride) = agreed(&city.network()).await?;
         job.arrive().await?;
-        sleep(Duration::from_mins(3)).await;
+        sleep(Duration::from_mins(6)).await;
         let code = ride.view().await?.boarding_secret.ok_or("no code")?.0;
         city.cut(&job);
         job.board(code).await?;

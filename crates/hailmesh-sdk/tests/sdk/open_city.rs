@@ -233,3 +233,32 @@ fn a_driver_stops_calling_a_passenger_who_has_left_during_an_outage() {
     });
     report.assert_sound();
 }
+
+#[test]
+fn a_simulated_rider_backs_off_as_a_real_order_does() {
+    let mut scenario = Scenario::clone(&City::grid().riders_per_hour(60.0).minutes(10).scenario().unwrap());
+    scenario.requests.truncate(1);
+    let pickup = scenario.roads.point(scenario.requests[0].from_junction);
+    let city = City::from_scenario(Arc::new(scenario)).drivers(0).loss(0.0);
+    let report = OpenCity::run(&city, async |city| {
+        let mut cars = Vec::new();
+        for _ in 0..7 {
+            cars.push(Driver::at(pickup).start(&city.network()).await?);
+        }
+        let cancel = async |car: &Driver| {
+            let job = car.next_job().await?;
+            job.pickup().await?;
+            job.cancel().await.map(|_| city.elapsed())
+        };
+        let mut times = futures::future::try_join_all(cars.iter().map(&cancel)).await?;
+        times.sort();
+        let pauses_s: Vec<u64> =
+            times.array_windows().map(|[first, next]| (*next - *first).as_secs()).collect();
+        assert!(
+            pauses_s[0] < 10 && pauses_s[4..].iter().all(|pause_s| (15..30).contains(pause_s)),
+            "{pauses_s:?}"
+        );
+        Ok(())
+    });
+    report.assert_sound();
+}

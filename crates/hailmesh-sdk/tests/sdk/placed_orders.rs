@@ -171,7 +171,7 @@ fn a_cancellation_is_final_and_costs_only_what_the_caller_allows() {
         let placed = order(&desk, "at-the-door").await?;
         let job = start_car(&city).await?.next_job().await?;
         job.arrive().await?;
-        sleep(minutes(3)).await;
+        sleep(minutes(6)).await;
         let Err(Error::Refused(Refusal::FeeDue { sum })) = placed.cancel(Amount::ZERO).await else {
             panic!("no fee")
         };

@@ -10,7 +10,7 @@ impl DriverRule for LongRides {
 
 #[test]
 fn refusing_short_rides_serves_fewer_riders() {
-    let city = City::grid().drivers(20).riders_per_hour(120.0).minutes(10).real_node_settings();
+    let city = City::grid().drivers(20).riders_per_hour(120.0).minutes(10);
     let usual = city.run();
     let choosy = city.driver_rule(1.0, LongRides).run(); // 1.0: all cars
     println!("served: {} usually, {} with the rule", usual.served(), choosy.served());

@@ -116,7 +116,7 @@ fn a_no_show_is_claimed_after_a_crash_and_a_late_cancellation_has_its_fee() {
         let late = get_car(&Rider::at(place(0.0)).start(&network).await?, "a", trip()).await?;
         let job = car.next_job().await?;
         job.arrive().await?;
-        sleep(2 * MINUTE).await;
+        sleep(5 * MINUTE).await;
         let fee = late.view().await?.cancel_fee;
         late.cancel().await?;
         let ending = job.ended().await?;

@@ -7,12 +7,12 @@ use ed25519_dalek::SigningKey;
 use hailmesh_coop::booking::{
     Booking, BookingId, BookingState, BookingStatus, Conditions, Desk, Member, Write,
 };
-use hailmesh_coop::watcher::RideReport;
 use hailmesh_coop::{Fares, Grant, Issuer, PriceList, Profile, Vehicle};
 use hailmesh_market::coop::{ClassPrices, CoopCommand};
 use hailmesh_market::journal::SecretSeed;
 use hailmesh_market::matching::{DriverWant, Query};
 use hailmesh_market::{Config, DriverProfile, RideId, Role};
+use hailmesh_order::RideReport;
 use hailmesh_sim::cluster::{Cluster, Name};
 use hailmesh_types::{Class, Currency, Duration, NetworkName, PublicKey, Tariff, Text, Timestamp};
 use hailmesh_wire::MemberCard;

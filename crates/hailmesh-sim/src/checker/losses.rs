@@ -31,6 +31,8 @@ pub struct Losses {
     pub avoidable: u64,
     /// What the orders of `in_hindsight` have lost together, milliseconds.
     pub lost_ms: u64,
+    /// The rides that a company has handed to another car, after a breakdown and to a nearer car.
+    pub handovers: [u64; 2],
     /// The stories of the first avoidable losses of one town.
     pub stories: Vec<String>,
 }
@@ -42,6 +44,7 @@ impl Losses {
         self.in_hindsight += other.in_hindsight;
         self.avoidable += other.avoidable;
         self.lost_ms += other.lost_ms;
+        self.handovers = [self.handovers[0] + other.handovers[0], self.handovers[1] + other.handovers[1]];
     }
 
     /// A number of orders, for each 10,000 of all.

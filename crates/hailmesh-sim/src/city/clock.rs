@@ -30,6 +30,9 @@ impl Clock {
         }
         let local = reading.as_millis().cast_signed() - START_MS.cast_signed();
         let unskewed = (local - self.skew_ms).max(0);
+        if self.drift_ppm == 0 {
+            return unskewed.cast_unsigned();
+        }
         // Rounded twice, so up to two milliseconds from it on either side.
         let mut at = u64::try_from(unskewed * 1_000_000 / (1_000_000 + self.drift_ppm)).unwrap_or(0);
         while at > 0 && self.reads(at - 1) >= reading {

@@ -227,12 +227,18 @@ impl DriverPerson {
         }
     }
 
-    fn ride(&self) -> Option<RideId> {
+    pub(super) fn ride(&self) -> Option<RideId> {
         match &self.task {
             Task::Idle { .. } | Task::Break { .. } | Task::Roaming(_) => None,
             Task::ToPickup(trip) | Task::ToDrop(trip) | Task::Paying(trip) => Some(trip.ride),
             Task::Boarding { trip, .. } => Some(trip.ride),
         }
+    }
+
+    /// When the passenger on board ends a hire.
+    fn hired_until_ms(&self) -> Option<u64> {
+        let Task::ToDrop(trip) = &self.task else { return None };
+        (self.hire_ms > 0).then_some(trip.leg.due_ms)
     }
 
     /// Where the car is now.
@@ -330,7 +336,12 @@ impl Host {
             state if !is_under_way(state) && self.driver().ride() == Some(ride) => {
                 self.check_true_ending(shared, at_ms, ride);
                 self.state_missing_sum(shared, at_ms, ride);
+                let hired_until_ms = self.driver().hired_until_ms().filter(|until_ms| *until_ms > at_ms);
                 self.become_idle(shared, at_ms);
+                // An order ends a ride that is hours overdue, but the passenger still keeps the car.
+                if let Some(until_ms) = hired_until_ms {
+                    return self.go_offline_until(shared, at_ms, until_ms);
+                }
                 // After an unsigned ending or a wrong passenger, the node waits for the driver's word that the car is empty.
                 let is_unsigned = self.ride(at_ms, ride).is_some_and(|view| !view.signed);
                 let must_let_out =

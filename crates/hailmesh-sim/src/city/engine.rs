@@ -5,6 +5,7 @@ mod count;
 mod fault_log;
 mod frames;
 mod gossip;
+mod handover;
 mod next_ride;
 pub(super) mod open;
 mod own_relays;
@@ -184,6 +185,8 @@ struct Engine {
     /// The topic on which an author was heard last.
     offers_on: HashMap<u32, Topic, HashKey>,
     gossip: Vec<Broadcast>,
+    /// The buffer for the messages of a window.
+    said: Vec<Outgoing>,
     order: u64,
     trace: blake3::Hasher,
     checker: Checker,
@@ -204,6 +207,7 @@ struct Engine {
     service: Option<Box<ServiceLog>>,
     relays: Relays,
     own_relays: HashMap<u32, OwnRelays, HashKey>,
+    handovers: handover::Handovers,
     /// The line of a crowd: from its phones, and to them.
     lines: [Line; 2],
 }
@@ -226,6 +230,7 @@ impl Engine {
             offers: BTreeMap::new(),
             offers_on: HashMap::default(),
             gossip: Vec::new(),
+            said: Vec::new(),
             order: 0,
             trace: blake3::Hasher::new(),
             checker: Checker::new(Arc::clone(&shared.signatures)),
@@ -242,6 +247,7 @@ impl Engine {
             lines: Default::default(),
             relays: Relays::new(&shared),
             own_relays: HashMap::default(),
+            handovers: handover::Handovers::default(),
             shared,
         }
     }
@@ -252,7 +258,11 @@ impl Engine {
         {
             if self.is_look_due(window.start_ms()) {
                 self.check_service(shards, window.start_ms(), BTreeMap::new(), Vec::new());
+                if self.shared.options.everyday.is_some_and(|everyday| everyday.has_handovers) {
+                    self.begin_handovers(shards, window.start_ms());
+                }
             }
+            self.follow_handovers(shards, window.start_ms());
             self.step(shards, workers, window, progress);
         }
     }
@@ -288,15 +298,16 @@ impl Engine {
 
     /// Puts all messages of a window in one order and sends them on.
     fn exchange(&mut self, shards: &mut [Shard]) {
-        let mut said: Vec<Outgoing> = Vec::new();
+        let mut said = std::mem::take(&mut self.said);
         for shard in shards.iter_mut() {
             said.append(&mut shard.out);
             self.rides.append(&mut shard.finished);
         }
         said.sort_by_key(|message| (message.at_ms, message.from, message.number));
-        for outgoing in said {
+        for outgoing in said.drain(..) {
             self.pass_on(shards, outgoing);
         }
+        self.said = said;
     }
 
     fn pass_on(&mut self, shards: &mut [Shard], outgoing: Outgoing) {

@@ -58,6 +58,8 @@ pub(super) struct Everyday {
     /// The minutes at which a period begins and ends, and its prices in percent of the usual ones.
     pub(super) period: Option<([u32; 2], u32)>,
     pub(super) crowd: Option<Crowd>,
+    /// Whether all cars are one fleet, which hands rides from car to car.
+    pub(super) has_handovers: bool,
 }
 
 impl Everyday {
@@ -83,6 +85,9 @@ impl fmt::Display for Everyday {
         }
         if self.taximeters > 0.0 {
             write!(f, ", taximeters {}", self.taximeters)?;
+        }
+        if self.has_handovers {
+            f.write_str(", handovers")?;
         }
         if self.slips > 0.0 {
             write!(f, ", slips {}", self.slips)?;

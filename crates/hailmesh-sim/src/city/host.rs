@@ -316,7 +316,7 @@ impl Host {
     }
 
     pub(super) fn ride(&self, at_ms: u64, ride: RideId) -> Option<RideView> {
-        self.market.as_ref()?.ride(ride, self.clock.reads(at_ms))
+        self.market.as_ref()?.ride_without_actions(ride, self.clock.reads(at_ms))
     }
 
     /// When the marketplace wants to be woken, in time of the city.
@@ -537,8 +537,12 @@ impl Host {
 
     /// Tells the checker which agreement this host is bound to.
     fn note_binding(&mut self, shared: &Shared, at_ms: u64, ride: RideId, role: Role, state: RideState) {
-        let Some(view) = self.ride(at_ms, ride) else { return };
-        let Some(agreement) = view.agreement else { return };
+        let agreement = match &self.market {
+            Some(market) if state.is_open() && state != RideState::Requested => market.agreement_of(ride),
+            _ => None,
+        };
+        let view = agreement.is_none().then(|| self.ride(at_ms, ride)).flatten();
+        let Some(agreement) = agreement.or_else(|| view.as_ref()?.agreement) else { return };
         if shared.options.has_next_rides
             && role == Role::Driver
             && matches!(state, RideState::Firm | RideState::InProgress)
@@ -555,7 +559,7 @@ impl Host {
         }
         self.say(at_ms, OutgoingKind::Bound { role, agreement, live });
         // A rider's ended ride may show an earlier car, in place of the one that it has just left.
-        let ended = (role == Role::Rider && !live).then(|| self.ride(at_ms, ride)).flatten();
+        let ended = view.filter(|_| role == Role::Rider && !live);
         for car in
             ended.into_iter().flat_map(|view| view.details.other_cars).filter(|car| car.state.is_over())
         {

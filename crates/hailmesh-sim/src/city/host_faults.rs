@@ -287,6 +287,7 @@ impl Host {
         let length = host_faults.batches.last().map_or(0, |(length, _)| *length);
         self.journal.truncate(length);
         if self.host_faults.as_ref().is_some_and(|host_faults| host_faults.restored) {
+            self.forget_orders();
             self.say(at_ms, OutgoingKind::Forgot);
         }
     }

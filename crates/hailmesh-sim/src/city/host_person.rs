@@ -26,7 +26,7 @@ impl Host {
     pub(super) fn person_ms(&self) -> Option<u64> {
         match &self.person {
             Person::Driver(person) => person.acts_ms(),
-            Person::Rider(person) => person.next_ms,
+            Person::Rider(person) => person.acts_ms(),
             Person::Hostile(hostile) => hostile.next_ms,
         }
     }

@@ -61,4 +61,4 @@ pub use report::{ByRule, Report, RuleFigures};
 pub use settings::{Options, Partition, RunError, Settings, Signing};
 pub(crate) use shares::{Assigned, Shares};
 pub use travel::RoadTimes;
-pub use trial::{Failure, Tally, TownTally, Trial, measure_towns, trials};
+pub use trial::{Failure, Tally, TownTally, Trial, measure_fleet_towns, measure_towns, trials};

@@ -4,13 +4,14 @@ mod bill;
 mod booked_fare;
 mod careless;
 mod dearer_car;
+mod order_screen;
+mod orders;
 
 use hailmesh_market::codes::WaitsFor;
 use hailmesh_market::route::{NewRoute, RouteCommand};
-use hailmesh_market::{
-    Action, Boarding, CarVerdict, Record, Response, RideId, RideOrder, RideView, Role, Waypoint,
-};
-use hailmesh_types::{AgreementId, Amount, Duration, Money, Private, PublicKey, Seats, Text};
+use hailmesh_market::{Action, Boarding, Record, Response, RideId, RideOrder, RideView, Role, Waypoint};
+use hailmesh_order::{Order, SearchRateLimiter};
+use hailmesh_types::{AgreementId, Amount, Duration, Money, Private, Seats, Text};
 use hailmesh_wire::RideState;
 
 use super::host::{Host, Person};
@@ -22,17 +23,22 @@ use crate::city::prices::route_fare;
 use crate::draws::Draws;
 use crate::outcome::RideOutcome;
 
-/// How long a rider waits before it asks again, milliseconds.
-const RETRY_DELAY_MS: u64 = 1_000;
-/// How often a town's rider asks its node for the verdict on its car.
-const WATCH_INTERVAL_MS: u64 = 30_000;
 /// How long a node stays up after its ride, for what is still to be delivered.
 const LINGER_MS: u64 = 20_000;
 
 /// A person who wants a ride.
 pub(super) struct RiderPerson {
     pub(super) request: u32,
-    pub(super) next_ms: Option<u64>,
+    next_ms: Option<u64>,
+    /// The orders that the rider's node has stored.
+    orders: Vec<Order>,
+    /// When the node next advances them.
+    look_ms: Option<u64>,
+    rate_limiter: SearchRateLimiter,
+    /// Whether the car of the open order has fallen silent near the pickup.
+    is_car_silent: bool,
+    /// When the rider notices that the app wants an answer.
+    notice_ms: Option<u64>,
     pub(super) outcome: RideOutcome,
     /// The fare on the receipt and that of the fastest route, until the shard takes them.
     pub(super) fares: Option<(Amount, Option<Amount>)>,
@@ -43,8 +49,6 @@ pub(super) struct RiderPerson {
     waiting: Option<(WaitsFor, u64)>,
     /// The fare of a dearer car, to which the rider has agreed.
     raised_limit: Option<Money>,
-    /// The drivers whom a town's rider does not ask again, as an order does not.
-    lost_drivers: Vec<PublicKey>,
     /// Whether the rider's node has passed over a car for its fare.
     pub(super) is_too_dear: bool,
     pub(super) mood: Phase,
@@ -82,18 +86,22 @@ pub(super) enum Phase {
 }
 
 impl RiderPerson {
-    pub(super) const fn new(request: u32, outcome: RideOutcome, call_ms: u64) -> Self {
+    pub(super) fn new(request: u32, outcome: RideOutcome, call_ms: u64) -> Self {
         let next_ms = Some(call_ms);
         Self {
             request,
             next_ms,
+            orders: Vec::new(),
+            look_ms: None,
+            rate_limiter: SearchRateLimiter::default(),
+            is_car_silent: false,
+            notice_ms: None,
             outcome,
             fares: None,
             first_car_ms: None,
             waiting: None,
             has_had_car: false,
             raised_limit: None,
-            lost_drivers: Vec::new(),
             is_too_dear: false,
             mood: Phase::Early,
             ride: None,
@@ -103,6 +111,15 @@ impl RiderPerson {
             answered: None,
             done: false,
         }
+    }
+
+    /// When the rider, or its node's orders, next do something.
+    pub(super) fn acts_ms(&self) -> Option<u64> {
+        [self.look_ms, self.notice_ms, self.next_ms].into_iter().flatten().min()
+    }
+
+    fn act_by(&mut self, at_ms: u64) {
+        self.next_ms = Some(self.next_ms.map_or(at_ms, |planned_ms| planned_ms.min(at_ms)));
     }
 }
 
@@ -157,6 +174,9 @@ impl Host {
             person.ride = open;
             person.next_ms = Some(at_ms);
         }
+        if !person.orders.is_empty() {
+            self.note_ride_change(at_ms);
+        }
     }
 
     /// Reads the fare from the receipt of the ride that the rider has boarded.
@@ -189,11 +209,11 @@ impl Host {
 
     /// In a town, a rider who is not in the car says so when its driver has begun the ride, unless it is careless.
     pub(super) fn answer_drivers_word(&mut self, shared: &Shared, at_ms: u64, ride: RideId) {
-        let Person::Rider(person) = &self.person else { return };
+        let (Person::Rider(person), Some(_)) = (&self.person, shared.options.everyday) else { return };
         // The node may have replaced a silent car in which the rider sits.
         let is_aboard = person.boarded.is_some()
             && person.boarded == self.ride(at_ms, ride).and_then(|view| view.agreement);
-        // As an order does, the rider's node denies a car that it has given up once another has proven the boarding.
+        // The app does not ask about a car that it has given up, once another has proven the boarding.
         let later = person.ride.filter(|later| *later != ride).and_then(|later| self.ride(at_ms, later));
         let is_refuted = later.is_some_and(|later| later.details.boarding == Boarding::Proven);
         if !is_aboard && !is_refuted && self.agrees_to_anything(shared) {
@@ -201,7 +221,7 @@ impl Host {
             return;
         }
         let is_on_word = |view: RideView| view.details.boarding == Boarding::DriversWord;
-        if shared.options.everyday.is_some() && !is_aboard && self.ride(at_ms, ride).is_some_and(is_on_word) {
+        if !is_aboard && self.ride(at_ms, ride).is_some_and(is_on_word) {
             self.execute(shared, at_ms, Action::AnswerBoarding(ride, false));
         }
     }
@@ -225,6 +245,7 @@ impl Host {
     }
 
     pub(super) fn rider_hears(&mut self, shared: &Shared, at_ms: u64, ride: RideId, state: RideState) {
+        self.note_ride_change(at_ms);
         if state == RideState::Completed {
             self.check_signature(shared, at_ms, ride);
             self.read_receipt(shared, at_ms);
@@ -242,41 +263,44 @@ impl Host {
             RideState::Firm => {
                 self.check_consent(shared, at_ms, ride);
                 let eta = self.ride(at_ms, ride).and_then(|view| view.eta);
-                let watch_ms = self.next_watch_ms(shared, at_ms);
                 let person = self.rider();
                 let promised =
                     eta.map(|eta| person.outcome.requested_ms.max(at_ms + u64::from(eta.as_millis())));
                 person.outcome.promised_ms = person.outcome.promised_ms.or(promised);
                 person.ride = Some(ride);
                 person.outcome.matched_ms = Some(at_ms);
-                person.next_ms = Some(watch_ms);
+                person.next_ms = Some(deadline);
             }
             // The app knows the arrival exactly now. A car that comes too late is of no use, and can
             // serve another rider.
             RideState::EnRoute => {
                 let eta = self.ride(at_ms, ride).and_then(|view| view.eta);
                 if eta.is_some_and(|eta| at_ms + u64::from(eta.as_millis()) > deadline) {
-                    self.execute(shared, at_ms, Action::Cancel(ride));
+                    self.replace_order(shared, at_ms, ride);
                 }
             }
             state if !state.is_open() => {
-                let ended = shared.options.everyday.as_ref().and_then(|_| self.ride(at_ms, ride));
                 let person = self.rider();
-                person
-                    .lost_drivers
-                    .extend(ended.into_iter().flat_map(|view| view.details.watch.lost_drivers));
                 person.ride = None;
                 person.outcome.matched_ms = None;
-                person.next_ms = Some((at_ms + RETRY_DELAY_MS).min(deadline));
             }
             _ => {}
         }
     }
 
+    /// The node writes records, which may change a ride.
+    pub(super) fn note_change(&mut self, at_ms: u64, records: &[Record]) {
+        let (Person::Rider(_), Some(market)) = (&self.person, &self.market) else { return };
+        if records.iter().any(|record| market.ride_changed_by(record).is_some()) {
+            self.note_ride_change(at_ms);
+        }
+        self.note_change_of_car(at_ms, records);
+    }
+
     /// A rider's node leaves one car for a nearer one in a single write. The user sees one ride that goes on, so
     /// the checker hears here that the first agreement is over.
-    pub(super) fn note_change(&mut self, at_ms: u64, records: &[Record]) {
-        let Person::Rider(person) = &mut self.person else { return };
+    fn note_change_of_car(&mut self, at_ms: u64, records: &[Record]) {
+        let person = self.rider();
         let bound = records.iter().find_map(|record| match record {
             Record::Bound(bound) => Some(bound.agreement),
             _ => None,
@@ -289,37 +313,44 @@ impl Host {
     }
 
     pub(super) fn rider_acts(&mut self, shared: &Shared, at_ms: u64) {
+        let is_due = |planned_ms: Option<u64>| planned_ms.is_some_and(|ms| ms <= at_ms);
+        if is_due(self.rider().look_ms) {
+            self.follow_orders(shared, at_ms);
+            return self.see_order(at_ms);
+        }
+        if is_due(self.rider().notice_ms) {
+            return self.answer_app(shared, at_ms);
+        }
         let deadline = self.deadline(shared);
         self.rider().next_ms = None;
         let mood = self.rider().mood;
         match mood {
             Phase::Early => {
                 self.rider().mood = Phase::Waiting;
+                self.rider().next_ms = Some(deadline);
                 self.quote_other_trip(shared, at_ms);
-                self.ask(shared, at_ms);
+                self.order_car(shared, at_ms);
             }
             Phase::Waiting if at_ms >= deadline => {
                 self.note_prices(shared, at_ms);
-                let ride = self.rider().ride;
                 let person = self.rider();
                 person.mood = Phase::Leaving;
                 person.outcome.matched_ms = None;
                 person.next_ms = Some(at_ms + LINGER_MS);
-                if let Some(ride) = ride {
-                    self.execute(shared, at_ms, Action::Cancel(ride));
+                self.cancel_order(shared, at_ms);
+            }
+            Phase::Waiting => {
+                self.rider().next_ms = Some(deadline);
+                if self.needs_order() {
+                    self.order_car(shared, at_ms);
+                } else {
+                    self.take_offered_car(shared, at_ms);
                 }
             }
-            Phase::Waiting => match self.rider().ride {
-                Some(ride) => match self.dearer_fare(shared, at_ms) {
-                    Some(fare) => self.take_dearer_car(shared, at_ms, ride, fare),
-                    None => _ = self.watch_car(shared, at_ms, ride),
-                },
-                None => self.ask(shared, at_ms),
-            },
             Phase::Riding if !shared.cancels(self.id, 0) => _ = self.change_destination(shared, at_ms),
             Phase::Riding => {
                 if let Some(ride) = self.rider().ride
-                    && let Some(Ok(_)) = self.execute(shared, at_ms, Action::Cancel(ride))
+                    && self.cancel_ride(shared, at_ms, ride)
                 {
                     self.rider().mood = Phase::Leaving;
                     self.rider().next_ms = Some(at_ms + LINGER_MS);
@@ -327,38 +358,23 @@ impl Host {
             }
             Phase::Gone => {}
             Phase::Paying { billed_ms } => _ = self.answer_bill(shared, at_ms, billed_ms),
+            Phase::Leaving if self.rider().notice_ms.is_some() => {
+                self.rider().next_ms = Some(at_ms + LINGER_MS);
+                self.answer_app(shared, at_ms);
+            }
             Phase::Leaving if shared.options.everyday.is_some() => self.close_app(shared, at_ms),
             // With a plan of faults the node stays up until everything is delivered.
             Phase::Leaving => self.rider().done = shared.settings.faults.is_none(),
         }
     }
 
-    /// Follows the node's verdict on the car, as an order does (P7.26).
-    fn watch_car(&mut self, shared: &Shared, at_ms: u64, ride: RideId) -> Option<Response> {
-        self.rider().next_ms = Some(self.next_watch_ms(shared, at_ms));
-        let details = self.market.as_ref()?.ride(ride, self.clock.reads(at_ms))?.details;
-        let action = match details.watch.verdict {
-            CarVerdict::SeekNearer => Action::SeekNearerCar(ride, Box::new(self.order_at(shared, at_ms)?)),
-            CarVerdict::Replace => Action::Leave(ride),
-            CarVerdict::Keep | CarVerdict::Finish => return None,
-        };
-        self.execute(shared, at_ms, action)?.ok()
-    }
-
-    fn next_watch_ms(&mut self, shared: &Shared, at_ms: u64) -> u64 {
-        let deadline = self.deadline(shared);
-        if shared.options.everyday.is_some() { deadline.min(at_ms + WATCH_INTERVAL_MS) } else { deadline }
-    }
-
-    /// The rider's order with the patience that is left, if any is.
-    fn order_at(&mut self, shared: &Shared, at_ms: u64) -> Option<RideOrder> {
+    /// The rider's trip with the patience that is left, if any is.
+    fn trip_at(&mut self, shared: &Shared, at_ms: u64) -> Option<RideOrder> {
         let left_ms = self.latest_pickup_ms(shared).saturating_sub(at_ms);
         let patience = Duration::from_millis(u32::try_from(left_ms).unwrap_or(u32::MAX));
         let mut order = (left_ms >= 1_000).then(|| shared.order(self.rider().request, patience))?;
         let limit = order.max_fare.map(|limit| shared.limit_at(self.rider().request, limit, at_ms));
         order.max_fare = self.rider().raised_limit.or(limit);
-        order.excluded_drivers.clone_from(&self.rider().lost_drivers);
-        order.takes_dearer_replacement = true;
         order.allows_next_ride = Some(!shared.refuses_next_ride(self.id));
         Some(order)
     }
@@ -380,26 +396,6 @@ impl Host {
             self.freeze = None;
             self.stop(at_ms);
             self.back_ms = Some(shared.evening_ms().max(at_ms + LINGER_MS));
-        }
-    }
-
-    fn ask(&mut self, shared: &Shared, at_ms: u64) {
-        let deadline = self.deadline(shared);
-        let Some(order) = self.order_at(shared, at_ms).filter(|_| self.market.is_some()) else {
-            self.rider().next_ms = Some(deadline.max(at_ms + 1));
-            return;
-        };
-        let answer = self.execute(shared, at_ms, order.into());
-        match answer {
-            Some(Ok(Response::Ride(ride))) => {
-                let person = self.rider();
-                // It may be over already.
-                if person.mood == Phase::Waiting && person.ride.is_none() {
-                    person.ride = Some(ride);
-                }
-                person.next_ms = Some(person.next_ms.unwrap_or(deadline).min(deadline));
-            }
-            _ => self.rider().next_ms = Some((at_ms + RETRY_DELAY_MS).min(deadline)),
         }
     }
 
@@ -439,6 +435,7 @@ impl Host {
                 person.mood = Phase::Waiting;
                 person.outcome.picked_up_ms = None;
                 person.next_ms = Some(at_ms);
+                self.note_ride_change(at_ms);
             }
             return self.say(at_ms, OutgoingKind::Remark { to: from, remark: Remark::Gone { agreement } });
         }

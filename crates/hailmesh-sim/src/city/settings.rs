@@ -1,7 +1,7 @@
 //! The settings of a run.
 
 use hailmesh_market::Config;
-use hailmesh_types::{Duration, Resolution, Tariff};
+use hailmesh_types::{Resolution, Tariff};
 
 use super::everyday::Everyday;
 use super::fault::Faults;
@@ -101,13 +101,13 @@ pub struct Settings {
     pub verify_receipts: bool,
 }
 
+/// The settings with which a real node starts, apart from its proof of work.
+pub(crate) fn real_node() -> Config {
+    Config { hide_start: true, ..Config::default() }
+}
+
 impl Default for Settings {
     fn default() -> Self {
-        let mut node = Config::default();
-        // With a signed STATUS every ten seconds most messages of a city would be STATUS, and they
-        // say nothing while both people sit in one car. Once a minute is within the bounds of P12.
-        node.timers.status = Duration::from_mins(1);
-        node.timers.unreach = Duration::from_mins(3);
         Self {
             loss: 0.01,
             duplication: 0.01,
@@ -132,7 +132,7 @@ impl Default for Settings {
             signing: Signing::default(),
             threads: 1,
             overlay: Overlay::default(),
-            node,
+            node: real_node(),
             verify_receipts: false,
         }
     }
@@ -174,11 +174,10 @@ pub struct Options {
 }
 
 impl Settings {
-    /// Whether nodes have the settings that a real node starts with, apart from its proof of work. By default they do
-    /// not: their cars show where their shifts begin, and they send STATUS less often.
+    /// Whether nodes have the settings that a real node starts with, apart from its proof of work. By default they have.
     #[must_use]
     pub fn has_real_node_settings(&self) -> bool {
-        let real = Config { hide_start: true, ..Config::default() };
+        let real = real_node();
         let precisions = (self.driver_precision, self.rider_precision);
         self.node == real && self.change_car && precisions == (Resolution::DRIVER, real.rider_precision)
     }

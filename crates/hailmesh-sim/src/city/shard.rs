@@ -1,6 +1,7 @@
 //! A shard: some of the hosts. One thread at a time runs them.
 
-use std::collections::BTreeMap;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BinaryHeap};
 use std::sync::Arc;
 
 use hailmesh_market::Input;
@@ -69,7 +70,8 @@ pub(super) struct Shard {
     hosts: Vec<Option<Box<Host>>>,
     listeners: BTreeMap<Topic, Vec<u32>>,
     inbox: BTreeMap<u64, Vec<Delivery>>,
-    wakes: BTreeMap<u64, Vec<u32>>,
+    /// Windows, each with a host that wants to be woken in it.
+    wakes: BinaryHeap<Reverse<(u64, u32)>>,
     pub(super) out: Vec<Outgoing>,
     /// What has reached the nodes of an application, with the time and the host.
     pub(super) to_external: Vec<(u64, u32, Arrival)>,
@@ -103,7 +105,7 @@ impl Shard {
             hosts: Vec::new(),
             listeners: BTreeMap::new(),
             inbox: BTreeMap::new(),
-            wakes: BTreeMap::new(),
+            wakes: BinaryHeap::new(),
             out: Vec::new(),
             to_external: Vec::new(),
             finished: Vec::new(),
@@ -140,13 +142,13 @@ impl Shard {
     /// The window of the next thing to happen.
     pub(super) fn next(&self) -> Option<u64> {
         let inbox = self.inbox.keys().next();
-        let wakes = self.wakes.keys().next();
+        let wakes = self.wakes.peek().map(|Reverse((window, _))| window);
         [inbox, wakes].into_iter().flatten().min().copied()
     }
 
-    /// How many arrivals and timers are due in a window.
+    /// How many arrivals are due in a window.
     pub(super) fn events_in(&self, window: Window) -> usize {
-        self.inbox.get(&window.index).map_or(0, Vec::len) + self.wakes.get(&window.index).map_or(0, Vec::len)
+        self.inbox.get(&window.index).map_or(0, Vec::len)
     }
 
     pub(super) fn deliver(&mut self, at_ms: u64, host: u32, order: u64, arrival: Arrival) {
@@ -159,7 +161,7 @@ impl Shard {
     }
 
     fn wake(&mut self, host: u32, at_ms: u64) {
-        self.wakes.entry(at_ms / self.length_ms).or_default().push(host);
+        self.wakes.push(Reverse((at_ms / self.length_ms, host)));
     }
 
     /// Puts a gossip message on its way to all hosts of this shard that listen.
@@ -209,15 +211,18 @@ impl Shard {
         // Stable: one event can tell a host several things at once, in an order that must not depend on the
         // number of threads.
         arrivals.sort_by_key(|delivery| (delivery.host, delivery.at_ms, delivery.order));
-        let mut woken = self.wakes.remove(&window.index).unwrap_or_default();
-        woken.sort_unstable();
-        woken.dedup();
-        let mut woken = woken.into_iter().peekable();
         let mut arrivals = arrivals.into_iter().peekable();
         loop {
-            let next = [arrivals.peek().map(|delivery| delivery.host), woken.peek().copied()];
+            let woken = self.wakes.peek().filter(|Reverse((index, _))| *index <= window.index);
+            let next = [arrivals.peek().map(|delivery| delivery.host), woken.map(|Reverse((_, host))| *host)];
             let Some(id) = next.into_iter().flatten().min() else { return };
-            woken.next_if_eq(&id);
+            while self
+                .wakes
+                .peek()
+                .is_some_and(|Reverse((index, host))| *index <= window.index && *host == id)
+            {
+                self.wakes.pop();
+            }
             let place = (id / self.of) as usize;
             let Some(mut host) = self.hosts.get_mut(place).and_then(Option::take) else {
                 while let Some(delivery) = arrivals.next_if(|delivery| delivery.host == id) {
@@ -230,7 +235,10 @@ impl Shard {
                 continue;
             };
             let mine = std::iter::from_fn(|| arrivals.next_if(|delivery| delivery.host == id));
+            // The host writes straight into the shard's buffer.
+            std::mem::swap(&mut host.out, &mut self.out);
             run_host(shared, window, &mut host, mine);
+            std::mem::swap(&mut host.out, &mut self.out);
             self.settle(shared, window, host);
         }
     }
@@ -273,7 +281,7 @@ impl Shard {
         self.out.append(&mut std::mem::take(&mut host.out));
         self.events += std::mem::take(&mut host.events);
         self.restarts += u64::from(std::mem::take(&mut host.restarts));
-        for (what, count) in std::mem::take(&mut host.judged) {
+        while let Some((what, count)) = host.judged.pop_first() {
             *self.judged.entry(what).or_default() += count;
         }
         if let Person::Rider(person) = &mut host.person {

@@ -57,7 +57,7 @@ impl Host {
     }
 
     fn shown(&self, at_ms: u64, ride: RideId, agreement: AgreementId) -> Option<Shown> {
-        let view = self.ride(at_ms, ride)?;
+        let view = self.market.as_ref()?.ride(ride, self.clock.reads(at_ms))?;
         let details = view.details;
         match details.other_cars.into_iter().find(|car| car.agreement == agreement) {
             Some(car) => Some(Shown {

@@ -57,8 +57,8 @@ use crate::{Dispatcher, DriverModel, Policy, Roads, Rule, baseline, built_in_tow
 ///
 /// # Rules and prices
 ///
-/// [`driver_rule`](Self::driver_rule) and [`rider_rule`](Self::rider_rule) give your rule to a share of the nodes. Use
-/// [`real_node_settings`](Self::real_node_settings) with them. [`tariff`](Self::tariff), [`period`](Self::period) and
+/// [`driver_rule`](Self::driver_rule) and [`rider_rule`](Self::rider_rule) give your rule to a share of the nodes.
+/// [`tariff`](Self::tariff), [`period`](Self::period) and
 /// [`fare_limit`](Self::fare_limit) set the prices.
 ///
 /// ```
@@ -68,7 +68,7 @@ use crate::{Dispatcher, DriverModel, Policy, Roads, Rule, baseline, built_in_tow
 /// impl DriverRule for Dear {
 ///     fn surge(&self, _: &Surroundings<'_>) -> Option<f64> { Some(3.0) }
 /// }
-/// let city = City::grid().drivers(20).riders_per_hour(120.0).minutes(10).real_node_settings();
+/// let city = City::grid().drivers(20).riders_per_hour(120.0).minutes(10);
 /// let report = city.fare_limit(1.5).driver_rule(0.5, Dear).run();
 /// report.assert_sound();
 /// assert!(report.by_rule()["Dear"].rides < report.by_rule()["default"].rides, "{report}");
@@ -153,12 +153,10 @@ impl City {
         Ok(Self { map: Some(DemandMap { centre: roads.downtown(), roads, name: None }), ..Self::grid() })
     }
 
-    /// Gives the nodes the settings of real ones, which makes a run slower. A real car hides the exact place where it
-    /// went online, because its driver may live there. By default simulated cars do not, so a rule sees other driving
-    /// times than in a real node, and a run prints "not those of a real node".
+    /// Gives the nodes the settings of real ones again, after [`City::with`] has changed them. They have those by
+    /// default, so a car hides the exact place where it went online.
     pub fn real_node_settings(self) -> Self {
-        let real = hailmesh_market::Config { hide_start: true, ..hailmesh_market::Config::default() };
-        self.with(|settings| settings.node = real)
+        self.with(|settings| settings.node = city::settings::real_node())
     }
 
     /// Sets the number of cars. The default is 200 on the grid, 30 in the town, and all cars of a given scenario.
@@ -411,16 +409,10 @@ impl City {
     /// Begins a run that nodes of an application can join.
     #[doc(hidden)]
     pub fn open(&self, prints_seed: bool) -> Result<OpenRun, RunError> {
-        let real = hailmesh_market::Timers::default();
-        let city = self.clone().with(|settings| {
-            settings.node.hide_start = true;
-            settings.node.timers.status = real.status;
-            settings.node.timers.unreach = real.unreach;
-        });
         if prints_seed {
-            city.announce();
+            self.announce();
         }
-        let (scenario, settings, fleet, seed) = city.plan()?;
+        let (scenario, settings, fleet, seed) = self.plan()?;
         OpenRun::new(&scenario, &settings, &self.options, &self.rules, (fleet, seed), self.seeds())
     }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Mutex, PoisonError};
 
-use fast_paths::{FastGraph, InputGraph, PathCalculator, ShortestPath};
+use fast_paths::{FastGraph, InputGraph, Params, PathCalculator, ShortestPath};
 
 use super::Junction;
 use super::cost::Cost;
@@ -35,7 +35,8 @@ impl Hierarchy {
         }
         input.freeze();
         Self {
-            graph: fast_paths::prepare(&input),
+            // Short witness searches add a few shortcuts, and save most of the preparation.
+            graph: fast_paths::prepare_with_params(&input, &Params::new(0.1, 10, 4, 40)),
             idle: Mutex::default(),
             known: Mutex::default(),
             paths: Mutex::default(),

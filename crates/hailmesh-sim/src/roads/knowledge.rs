@@ -1,5 +1,6 @@
 //! What simulated nodes know of the roads, and roads that come from the map of a real node.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use hailmesh_roads::{JunctionGraph, Network, Street, Vehicle};
@@ -52,12 +53,14 @@ impl Roads {
     /// # Errors
     /// When the map has no such part.
     pub fn of_map(map: Network, mean_kmh: u16) -> Result<Self, RoadsError> {
-        let graph = hailmesh_roads::Roads::new(map.clone(), mean_kmh).junction_graph(Vehicle::Car);
-        let (points, links) = largest_component(&graph);
+        let prepared = hailmesh_roads::Roads::new(map.clone(), mean_kmh);
+        let (points, links) = largest_component(&prepared.junction_graph(Vehicle::Car));
         let roads = Self::new(points, links)?;
         let knowledge = if map.has_speeds() { Knowledge::MapWithSpeeds } else { Knowledge::Map };
         let times = Times { of_cars: map.times().cloned(), of_nodes: None };
-        Ok(Self { map: Some(Arc::new(map)), knowledge, times, ..roads })
+        roads.keep_prepared(prepared, knowledge, mean_kmh);
+        let kerbs = map.downtown(f64::INFINITY).into();
+        Ok(Self { map: Some(Arc::new(map)), kerbs: Some(kerbs), knowledge, times, ..roads })
     }
 
     /// What nodes know of these roads: at first all that there is. A lattice has no map.
@@ -80,17 +83,21 @@ impl Roads {
     /// A junction where the map that nodes have is densest; without a map the first one.
     #[must_use]
     pub fn downtown(&self) -> GeoPoint {
-        let speed_kmh = hailmesh_market::Config::default().speed_kmh;
-        let corners = self.known_map().map(|map| hailmesh_roads::Roads::new(map, speed_kmh).downtown(0.0));
-        corners.and_then(|corners| corners.first().copied()).unwrap_or_else(|| self.point(Junction(0)))
+        let centre = match &self.kerbs {
+            Some(kerbs) if self.knowledge > Knowledge::NoMap => kerbs.first().copied(),
+            _ => self.known_map().and_then(|map| map.downtown(0.0).first().copied()),
+        };
+        centre.unwrap_or_else(|| self.point(Junction(0)))
     }
 
     /// A function that moves a pickup off a motorway or out of a tunnel, to the nearest junction where a car may stop.
     pub(crate) fn pickup_finder(&self) -> impl Fn(GeoPoint) -> GeoPoint {
-        let speed_kmh = hailmesh_market::Config::default().speed_kmh;
-        let map = self.map.as_deref().map(|map| hailmesh_roads::Roads::new(map.clone(), speed_kmh));
-        let mut kerbs = map.map_or_default(|map| map.downtown(f64::INFINITY));
-        kerbs.retain(|kerb| self.point(self.snap(*kerb)) == *kerb);
+        let mut kerbs = self.kerbs.as_deref().map_or_default(<[_]>::to_vec);
+        let junctions: BTreeSet<GeoPoint> = (0..)
+            .take(if kerbs.is_empty() { 0 } else { self.len() })
+            .map(|number| self.point(Junction(number)))
+            .collect();
+        kerbs.retain(|kerb| junctions.contains(kerb));
         kerbs.sort_unstable();
         let snap = (!kerbs.is_empty()).then(|| Snap::new(&kerbs));
         move |place| match &snap {

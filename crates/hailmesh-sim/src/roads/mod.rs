@@ -12,8 +12,8 @@
 //!
 //! # Three ways to answer
 //!
-//! * Up to [`TABLE_JUNCTIONS`] junctions: a table of all pairs, made once by one Dijkstra
-//!   search for each destination. A question is one memory access. The row of a table
+//! * Up to [`TABLE_JUNCTIONS`] junctions: a table of all pairs. One Dijkstra search fills the
+//!   row of a destination when it is first needed. A question is one memory access. The row of a table
 //!   belongs to a *destination*, because dispatchers ask "which of these cars is first at
 //!   that pickup".
 //! * Larger networks: a contraction hierarchy, asked on demand (microseconds each).
@@ -42,7 +42,7 @@ pub(crate) use network::MAX_JUNCTIONS;
 use network::Network;
 pub use network::{Link, MAX_LINK_KM, MAX_SPEED_KMH, MIN_SPEED_KMH};
 
-/// The largest network whose table of all pairs is computed: 8 bytes a pair, so 512 MiB.
+/// The largest network whose table of all pairs is kept: 8 bytes a pair, so 512 MiB.
 pub const TABLE_JUNCTIONS: usize = 8_192;
 
 /// A junction by its number, from 0 on, in the order of the network's description.
@@ -138,6 +138,8 @@ pub struct Roads {
     kind: Kind,
     /// The map that the roads were made from.
     map: Option<Arc<hailmesh_roads::Network>>,
+    /// The junctions of that map at which a car may stop, from its centre outwards.
+    kerbs: Option<Arc<[GeoPoint]>>,
     knowledge: Knowledge,
     times: times::Times,
 }
@@ -190,6 +192,7 @@ impl Roads {
         Self {
             kind: Kind::Lattice(lattice),
             map: None,
+            kerbs: None,
             knowledge: Knowledge::NoMap,
             times: times::Times { of_cars: None, of_nodes: None },
         }
@@ -210,6 +213,7 @@ impl Roads {
         Ok(Self {
             kind: Kind::Network { network, snap, routes, estimators: Arc::default() },
             map: None,
+            kerbs: None,
             knowledge,
             times: times::Times::default(),
         })

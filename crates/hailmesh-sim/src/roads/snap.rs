@@ -1,5 +1,7 @@
 //! The junction nearest to a position.
 
+use std::sync::OnceLock;
+
 use hailmesh_types::{GeoPoint, METRES_PER_DEGREE, wrapped_longitude};
 use rstar::primitives::GeomWithData;
 use rstar::{PointDistance, RTree};
@@ -26,9 +28,8 @@ pub(super) struct Snap {
     /// Length of a tile's side.
     side: f64,
     columns: usize,
-    /// Where the junctions of each tile end in `listed`.
-    ends: Vec<u32>,
-    listed: Vec<IndexedJunction>,
+    /// A tile is listed when the first place falls into it.
+    tiles: Vec<OnceLock<Box<[IndexedJunction]>>>,
 }
 
 impl Snap {
@@ -46,23 +47,22 @@ impl Snap {
         let side = (width * height / tiles as f64).sqrt().max(width.max(height) / tiles as f64).max(1.0);
         let count = |length: f64| (length / side) as usize + 1;
         let (columns, rows) = (count(width), count(height));
-        let mut snap = Self { plane, tree, corner, side, columns, ends: Vec::new(), listed: Vec::new() };
-        let diagonal = side * std::f64::consts::SQRT_2;
-        for tile in 0..columns * rows {
-            let at = |number: usize, low: f64| low + (number as f64 + 0.5) * side;
-            let middle = [at(tile % columns, corner[0]), at(tile / columns, corner[1])];
-            let nearest = snap.tree.nearest_neighbor(middle).expect("a network has a junction");
-            // No place is farther than half a diagonal from the middle. A millimetre is for rounding.
-            let reach = nearest.distance_2(&middle).sqrt() + diagonal + 0.001;
-            let start = snap.listed.len();
-            snap.listed
-                .extend(snap.tree.locate_within_distance(middle, reach * reach).take(TILE_JUNCTIONS_MAX + 1));
-            if snap.listed.len() - start > TILE_JUNCTIONS_MAX {
-                snap.listed.truncate(start);
-            }
-            snap.ends.push(u32::try_from(snap.listed.len()).expect("some for each tile"));
-        }
-        snap
+        Self { plane, tree, corner, side, columns, tiles: vec![OnceLock::new(); columns * rows] }
+    }
+
+    fn list(&self, tile: usize) -> Box<[IndexedJunction]> {
+        let at = |number: usize, low: f64| low + (number as f64 + 0.5) * self.side;
+        let middle = [at(tile % self.columns, self.corner[0]), at(tile / self.columns, self.corner[1])];
+        let nearest = self.tree.nearest_neighbor(middle).expect("a network has a junction");
+        // No place is farther than half a diagonal from the middle. A millimetre is for rounding.
+        let reach = nearest.distance_2(&middle).sqrt() + self.side * std::f64::consts::SQRT_2 + 0.001;
+        let listed: Box<[_]> = self
+            .tree
+            .locate_within_distance(middle, reach * reach)
+            .take(TILE_JUNCTIONS_MAX + 1)
+            .copied()
+            .collect();
+        if listed.len() > TILE_JUNCTIONS_MAX { Box::default() } else { listed }
     }
 
     /// The junction nearest to a place; of several the first.
@@ -84,9 +84,7 @@ impl Snap {
             return None;
         }
         let tile = row as usize * self.columns + column as usize;
-        let end = *self.ends.get(tile)?;
-        let start = tile.checked_sub(1).map_or(0, |before| self.ends[before]);
-        Some(&self.listed[start as usize..end as usize])
+        Some(self.tiles.get(tile)?.get_or_init(|| self.list(tile)))
     }
 }
 

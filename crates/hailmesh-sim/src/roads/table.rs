@@ -1,10 +1,8 @@
-//! All pairs of a network, computed once.
+//! The costs of all pairs of a network.
 
-use std::num::NonZero;
-use std::thread;
-
-use petgraph::algo::dijkstra;
-use petgraph::graph::{DiGraph, NodeIndex};
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
+use std::sync::OnceLock;
 
 use super::Junction;
 use super::cost::Cost;
@@ -13,37 +11,19 @@ use super::network::Network;
 /// Cost of every pair: a row for each destination, in it a column for each origin.
 #[derive(Debug)]
 pub(super) struct Table {
-    junctions: usize,
-    costs: Vec<Cost>,
+    /// The links that lead to each junction.
+    entries: Vec<Vec<(Junction, Cost)>>,
+    rows: Vec<OnceLock<Box<[Cost]>>>,
 }
 
 impl Table {
     /// The table of a network in which every junction can be reached from every other.
-    /// Rows are shared out between threads; what they hold does not depend on how many.
     pub(super) fn new(network: &Network) -> Self {
-        let junctions = network.points().len();
-        // Links turned round: one search from a destination finds what every origin takes.
-        let mut graph = DiGraph::<(), Cost>::with_capacity(junctions, 0);
-        for _ in 0..junctions {
-            graph.add_node(());
-        }
+        let mut entries = vec![Vec::new(); network.points().len()];
         for (from, to, cost) in network.edges() {
-            graph.add_edge(NodeIndex::new(to.index()), NodeIndex::new(from.index()), cost);
+            entries[to.index()].push((from, cost));
         }
-        let mut costs = vec![Cost::default(); junctions * junctions];
-        let threads = thread::available_parallelism().map_or(1, NonZero::get).min(16);
-        let rows_each = junctions.div_ceil(threads);
-        thread::scope(|scope| {
-            for (part, rows) in costs.chunks_mut(rows_each * junctions).enumerate() {
-                let graph = &graph;
-                scope.spawn(move || {
-                    for (place, row) in rows.chunks_mut(junctions).enumerate() {
-                        fill(row, graph, NodeIndex::new(part * rows_each + place));
-                    }
-                });
-            }
-        });
-        Self { junctions, costs }
+        Self { rows: vec![OnceLock::new(); entries.len()], entries }
     }
 
     pub(super) fn cost(&self, from: Junction, to: Junction) -> Cost {
@@ -76,13 +56,22 @@ impl Table {
     }
 
     fn row(&self, to: Junction) -> &[Cost] {
-        &self.costs[to.index() * self.junctions..][..self.junctions]
+        self.rows[to.index()].get_or_init(|| self.search(to))
     }
-}
 
-fn fill(row: &mut [Cost], graph: &DiGraph<(), Cost>, to: NodeIndex) {
-    let costs = dijkstra(graph, to, None, |edge| *edge.weight());
-    for (from, cell) in row.iter_mut().enumerate() {
-        *cell = costs[&NodeIndex::new(from)];
+    /// Dijkstra's algorithm backwards. That of `petgraph` keeps its costs in a hash map, and is several times slower.
+    fn search(&self, to: Junction) -> Box<[Cost]> {
+        let mut costs = vec![Cost::from_packed(u64::MAX); self.entries.len()];
+        costs[to.index()] = Cost::default();
+        let mut queue = BinaryHeap::from([Reverse((Cost::default(), to))]);
+        while let Some(Reverse((left, here))) = queue.pop() {
+            for &(from, link) in &self.entries[here.index()] {
+                if left + link < costs[from.index()] {
+                    costs[from.index()] = left + link;
+                    queue.push(Reverse((left + link, from)));
+                }
+            }
+        }
+        costs.into()
     }
 }

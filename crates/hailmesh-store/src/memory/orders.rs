@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::fleet::{CarDocument, Entries, FLEET_ENTRIES_KEPT};
 use crate::orders::{ENDED_ORDERS_KEPT, FEED_ENTRIES_KEPT, OrderKey, OrderWrite, StoredOrders};
 
 /// Names a row. An ended order has its sequence number, by which the oldest are found.
@@ -19,6 +20,8 @@ pub(crate) struct OrderTables {
     /// The sequence number of each ended order, and the highest so far.
     ended: BTreeMap<OrderKey, u64>,
     last_seq: u64,
+    /// The records of a simulated fleet's cars, by car and name.
+    documents: BTreeMap<(String, String), Vec<u8>>,
 }
 
 impl OrderTables {
@@ -26,6 +29,9 @@ impl OrderTables {
     pub(crate) fn apply(&mut self, writes: &[OrderWrite]) -> Vec<OrderRow> {
         let mut changed = Vec::new();
         for write in writes {
+            if let OrderWrite::Document(CarDocument { car, name, bytes }) = write {
+                self.documents.insert((car.clone(), name.clone()), bytes.clone());
+            }
             let (inserted, deleted) = self.plan(write);
             for row in &deleted {
                 self.rows.remove(row);
@@ -62,6 +68,11 @@ impl OrderTables {
                 let oldest = between(Entry(0), Entry(number.saturating_sub(FEED_ENTRIES_KEPT)));
                 (Some((Entry(*number), body)), oldest.collect())
             }
+            OrderWrite::FleetEntry(number, body) => {
+                let oldest = between(Entry(0), Entry(number.saturating_sub(FLEET_ENTRIES_KEPT)));
+                (Some((Entry(*number), body)), oldest.collect())
+            }
+            OrderWrite::Document(_) | OrderWrite::Evicted(..) => (None, Vec::new()),
         }
     }
 
@@ -79,6 +90,57 @@ impl OrderTables {
 
     pub(crate) fn ended(&self, key: OrderKey) -> Option<String> {
         self.body(OrderRow::Ended(*self.ended.get(&key)?, key))
+    }
+
+    /// Names and ids need no escapes in JSON, so the text of a field finds them.
+    pub(crate) fn fleet_entries(&self, wanted: Entries<'_>) -> Vec<String> {
+        let after = |number: u64| {
+            let rows = self.rows.range(OrderRow::Entry(number.saturating_add(1))..);
+            rows.map(|(_, body)| body)
+        };
+        let of_car = |car: &str| {
+            let field = format!(r#""car":"{car}","car_number":"#);
+            after(0).filter_map(move |body| {
+                Some((body.split_once(&field)?.1.split_once(',')?.0.parse::<u64>().ok()?, body))
+            })
+        };
+        let found: Vec<&String> = match wanted {
+            Entries::After { number, car: None, limit } => after(number).take(limit).collect(),
+            Entries::After { number, car: Some(car), limit } => {
+                of_car(car).filter(|(own, _)| *own > number).map(|(_, body)| body).take(limit).collect()
+            }
+            Entries::Last(None) => after(0).next_back().into_iter().collect(),
+            Entries::Last(Some(car)) => of_car(car).next_back().map(|(_, body)| body).into_iter().collect(),
+            Entries::LastOf(ride) => {
+                let field = format!(r#""ride":"{ride}""#);
+                after(0).rfind(|body| body.contains(&field)).into_iter().collect()
+            }
+            Entries::Rides { before, limit } => {
+                let before = before.map(|ride| ride.to_string());
+                let mut last_of = BTreeMap::new();
+                for body in after(0) {
+                    if let Some((_, rest)) = body.split_once(r#""ride":""#)
+                        && let Some((ride, _)) = rest.split_once('"')
+                        && before.as_deref().is_none_or(|before| ride < before)
+                    {
+                        last_of.insert(ride, body);
+                    }
+                }
+                last_of.into_values().rev().take(limit).collect()
+            }
+        };
+        found.into_iter().cloned().collect()
+    }
+
+    pub(crate) fn documents(&self, wanted: Option<&str>) -> Vec<CarDocument> {
+        let found = self.documents.iter().filter(|((_, name), _)| wanted == Some(name));
+        found
+            .map(|((car, name), bytes)| CarDocument {
+                car: car.clone(),
+                name: name.clone(),
+                bytes: bytes.clone(),
+            })
+            .collect()
     }
 
     pub(crate) fn load(&self) -> StoredOrders {

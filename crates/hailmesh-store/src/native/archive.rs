@@ -10,12 +10,14 @@ use hailmesh_wire::Outcome;
 
 use super::sql::{Backend as _, Cell, Row, Value};
 use super::sqlite::Sqlite;
+use crate::fleet::{CarDocument, FLEET_NODE};
 use crate::{Error, Options, Reply, StoreUrl};
 
 /// Maximum number of parameters in one statement.
 const PARAMETERS_MAX: usize = 8_000;
 /// How many slots are in memory at a time.
 const PAGE_SLOTS: usize = 400;
+const DAY_MS: i64 = 86_400_000;
 
 /// A connection that runs the statements of a copy. They hold no text from other parties.
 pub(crate) trait Tables: Send {
@@ -29,30 +31,40 @@ pub(crate) trait Tables: Send {
     fn finish(self: Box<Self>, deletes: bool) -> Reply<'static, ()>;
 }
 
-/// A table and its columns. Where it has `seq`, that comes first.
+/// A table and its columns. Where it has `seq`, that comes first, and a `car` beside it last.
 #[derive(Clone, Copy)]
 struct Table(&'static str, &'static str);
 
 const META: Table = Table("meta", "name, value");
-const KEYS: Table = Table("keys", "seq, secret, key, role, cert, created, until, replaces_lost");
+const KEYS: Table = Table("keys", "seq, secret, key, role, cert, created, until, replaces_lost, car");
 const SLOTS: Table = Table(
     "slots",
     "seq, key, lane, slot, agreement, role, bound_at, outcome, shown, ended_at, ride, counterparty, peer, request, \
-     accept, fare, currency, deadline, firm_at, proof",
+     accept, fare, currency, deadline, firm_at, proof, is_evicted, car",
 );
 const STEPS: Table = Table("steps", "seq, key, lane, slot, phase, wrong_codes, made_at");
 const STATEMENTS: Table = Table("statements", "seq, key, lane, slot, id, kind, own, bytes");
 const SECRETS: Table = Table("secrets", "key, lane, slot, purpose, bytes");
 const ENDED_ORDERS: Table = Table("ended_orders", "seq, key, body");
-const ORDER_TABLES: [Table; 3] =
-    [ENDED_ORDERS, Table("open_orders", "key, body"), Table("feed", "number, body")];
-const OTHER_TABLES: [Table; 5] = [
-    Table("sequences", "key, below"),
-    Table("outbox", "seq, statement, key, lane, slot, recipient, peer, bytes, due_at"),
-    Table("evidence", "seq, accused, kind, bytes, found_at"),
-    Table("bans", "key, until"),
-    Table("peers", "seq, peer, address"),
-];
+const ORDER_TABLES: [Table; 2] = [ENDED_ORDERS, Table("open_orders", "key, body")];
+const FEED: Table = Table("feed", "number, body");
+const SEQUENCES: Table = Table("sequences", "key, below");
+const OUTBOX: Table = Table("outbox", "seq, statement, key, lane, slot, recipient, peer, bytes, due_at, car");
+const EVIDENCE: Table = Table("evidence", "seq, accused, kind, bytes, found_at");
+const BANS: Table = Table("bans", "key, until");
+const PEERS: Table = Table("peers", "seq, peer, address");
+const DOCUMENTS: Table = Table("documents", "car, name, bytes");
+const OTHER_TABLES: [Table; 6] = [SEQUENCES, OUTBOX, EVIDENCE, BANS, PEERS, DOCUMENTS];
+
+/// What the slots of another journal become in this one.
+#[derive(Clone, Copy, PartialEq)]
+enum Arrival<'a> {
+    Same,
+    /// Older than all of this journal's, and ended.
+    History,
+    /// Those of this car.
+    OfCar(&'a str),
+}
 
 /// Is told how many slots are copied, and how many there are.
 type Progress<'a> = &'a mut (dyn FnMut(u64, u64) + Send);
@@ -112,7 +124,7 @@ impl Archive {
     /// Copies a whole journal into this empty one. If this one has rides, only orders may come, which replace its own.
     pub async fn copy_from(&mut self, source: &mut Self, progress: Progress<'_>) -> Result<(), Error> {
         let restore = self.tables.begin_import().await?;
-        for table in ORDER_TABLES.into_iter().chain([META]) {
+        for table in ORDER_TABLES.into_iter().chain([FEED, META]) {
             self.rows(format!("DELETE FROM {}", table.0)).await?;
         }
         self.insert(
@@ -123,7 +135,17 @@ impl Archive {
         for table in [META, KEYS].into_iter().chain(OTHER_TABLES).chain(ORDER_TABLES) {
             self.insert(table, &source.all(table).await?).await?;
         }
-        self.add_slots(source, false, progress).await?;
+        let mut after = 0;
+        loop {
+            let page = format!(
+                "SELECT number, body FROM feed WHERE number > {after} ORDER BY number LIMIT {PARAMETERS_MAX}"
+            );
+            let entries = source.rows(page).await?;
+            let Some(&Cell::Int(last)) = entries.last().map(|entry| &entry[0]) else { break };
+            self.insert(FEED, &entries).await?;
+            after = last;
+        }
+        self.add_slots(source, Arrival::Same, progress).await?;
         self.tables.end_import(restore).await
     }
 
@@ -137,7 +159,48 @@ impl Archive {
             shift(&mut rows, self.offset_below(source, table).await?);
             self.insert(table, &rows).await?;
         }
-        self.add_slots(source, true, &mut |_, _| {}).await?;
+        self.add_slots(source, Arrival::History, &mut |_, _| {}).await?;
+        self.tables.end_import(restore).await
+    }
+
+    /// Adds the whole journal of a single node as the part of a car, with these documents. Rides that ended over a day
+    /// before its last one come evicted, unless something of them is undelivered.
+    pub async fn add_car(
+        &mut self,
+        car: &str,
+        source: &mut Self,
+        documents: Vec<CarDocument>,
+    ) -> Result<(), Error> {
+        let restore = self.tables.begin_import().await?;
+        for table in [KEYS, OUTBOX] {
+            let mut rows = source.all(table).await?;
+            shift(&mut rows, self.offset_above(source, table).await?);
+            set_car(&mut rows, car);
+            self.insert(table, &rows).await?;
+        }
+        // All cars of a fleet have heard the same evidence.
+        let known: BTreeSet<Cell> =
+            self.rows("SELECT bytes FROM evidence".to_owned()).await?.concat().into_iter().collect();
+        for table in [EVIDENCE, PEERS].into_iter().take(if car == FLEET_NODE { 2 } else { 1 }) {
+            let mut rows = source.all(table).await?;
+            rows.retain(|row| !row.get(3).is_some_and(|bytes| known.contains(bytes)));
+            shift(&mut rows, self.offset_above(source, table).await?);
+            self.insert(table, &rows).await?;
+        }
+        for table in [SEQUENCES, BANS] {
+            self.insert(table, &source.all(table).await?).await?;
+        }
+        self.add_slots(source, Arrival::OfCar(car), &mut |_, _| {}).await?;
+        let old_ms = source.number("SELECT max(bound_at) FROM slots".to_owned()).await? - DAY_MS;
+        let evict = format!(
+            "UPDATE slots SET is_evicted = 1 WHERE car = {} AND car <> '' AND ended_at < {old_ms} AND NOT EXISTS \
+             (SELECT 1 FROM outbox AS o WHERE o.car = slots.car AND o.car <> '' AND o.key = slots.key AND o.slot = slots.slot)",
+            self.tables.placeholder(1)
+        );
+        self.tables.query(evict, &[car.into()]).await?;
+        self.rows("DELETE FROM meta WHERE name = 'contacts_erased_before_ms'".to_owned()).await?;
+        let row = |it: CarDocument| vec![Cell::Text(it.car), Cell::Text(it.name), Cell::Bytes(it.bytes)];
+        self.insert(DOCUMENTS, &Vec::from_iter(documents.into_iter().map(row))).await?;
         self.tables.end_import(restore).await
     }
 
@@ -155,16 +218,23 @@ impl Archive {
     async fn add_slots(
         &mut self,
         source: &mut Self,
-        is_history: bool,
+        arrival: Arrival<'_>,
         progress: Progress<'_>,
     ) -> Result<(), Error> {
-        let own = self.rows("SELECT key, lane, slot, agreement FROM slots".to_owned()).await?;
+        let own = match arrival {
+            Arrival::OfCar(_) => Vec::new(),
+            _ => self.rows("SELECT key, lane, slot, agreement FROM slots".to_owned()).await?,
+        };
         let own: BTreeMap<&[Cell], &Cell> = own.iter().map(|row| (&row[..3], &row[3])).collect();
-        let [mut slot_offset, mut step_offset] = [0; 2];
-        if is_history {
-            slot_offset = self.offset_below(source, SLOTS).await?;
-            step_offset = self.offset_below(source, STEPS).await?;
-        }
+        let [slot_offset, step_offset] = match arrival {
+            Arrival::Same => [0; 2],
+            Arrival::History => {
+                [self.offset_below(source, SLOTS).await?, self.offset_below(source, STEPS).await?]
+            }
+            Arrival::OfCar(_) => {
+                [self.offset_above(source, SLOTS).await?, self.offset_above(source, STEPS).await?]
+            }
+        };
         let total = source.number("SELECT count(*) FROM slots".to_owned()).await?.cast_unsigned();
         let (mut done, mut after) = (0, -i64::MAX);
         loop {
@@ -177,7 +247,11 @@ impl Archive {
                 return Err(Error::conflict("the two journals have different agreements for one slot"));
             }
             slots.retain(|slot| !own.contains_key(&slot[1..4]));
-            slots.iter_mut().filter(|_| is_history).for_each(cancel_if_open);
+            match arrival {
+                Arrival::Same => {}
+                Arrival::History => slots.iter_mut().for_each(cancel_if_open),
+                Arrival::OfCar(car) => set_car(&mut slots, car),
+            }
             shift(&mut slots, slot_offset);
             self.insert(SLOTS, &slots).await?;
             for (table, offset) in [(STEPS, step_offset), (STATEMENTS, 0), (SECRETS, 0)] {
@@ -202,6 +276,12 @@ impl Archive {
     async fn offset_below(&mut self, source: &mut Self, Table(name, _): Table) -> Result<i64, Error> {
         let lowest = self.number(format!("SELECT min(seq) FROM {name}")).await?;
         Ok(lowest - source.number(format!("SELECT max(seq) FROM {name}")).await? - 1)
+    }
+
+    /// What to add to the source's `seq`, so that its rows come after all of this table's.
+    async fn offset_above(&mut self, source: &mut Self, Table(name, _): Table) -> Result<i64, Error> {
+        let highest = self.number(format!("SELECT max(seq) FROM {name}")).await?;
+        Ok(highest - source.number(format!("SELECT min(seq) FROM {name}")).await? + 1)
     }
 
     /// Inserts many rows in each statement, and leaves out those that are there.
@@ -255,6 +335,11 @@ fn shift(rows: &mut [Row], offset: i64) {
             *seq += offset;
         }
     }
+}
+
+/// Sets the car of each row, which is its last column.
+fn set_car(rows: &mut [Row], car: &str) {
+    rows.iter_mut().filter_map(|row| row.last_mut()).for_each(|cell| *cell = Cell::Text(car.to_owned()));
 }
 
 /// Ends a row of [`SLOTS`] that has no outcome.

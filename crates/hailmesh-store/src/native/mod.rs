@@ -19,6 +19,7 @@ use hailmesh_types::PublicKey;
 
 use crate::journal::Journal;
 use crate::{Error, Options, StoreUrl};
+use journal::Part;
 use sql::Database;
 
 pub use archive::Archive;
@@ -37,7 +38,7 @@ pub(crate) async fn open_sqlite(
     creates: bool,
 ) -> Opened {
     let file = sqlite::Sqlite::new(path, options.max_bytes)?.creating(creates);
-    Ok(Arc::new(Database::open(file, *identity.as_bytes()).await?))
+    Ok(Part::whole(Database::open(file, *identity.as_bytes()).await?))
 }
 
 #[cfg(feature = "postgres")]
@@ -50,11 +51,7 @@ pub(crate) async fn open_postgres(
 ) -> Opened {
     let server =
         postgres::Postgres::new(address, url, identity.as_bytes(), options.timeout)?.creating(creates);
-    if options.shares_connections {
-        let shared = postgres::SharedPostgres::new(server, address, identity.as_bytes());
-        return Ok(Arc::new(Database::open(shared, *identity.as_bytes()).await?));
-    }
-    Ok(Arc::new(Database::open(server, *identity.as_bytes()).await?))
+    Ok(Part::whole(Database::open(server, *identity.as_bytes()).await?))
 }
 
 #[cfg(not(feature = "postgres"))]

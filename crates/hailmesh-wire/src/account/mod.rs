@@ -14,14 +14,14 @@ mod proven;
 mod sums;
 mod typed;
 
-use hailmesh_types::{Amount, CashStep, Currency, Money, Role};
+use hailmesh_types::{Amount, CashStep, Currency, Money, Role, Timestamp};
 
 pub use ledger::{CorrectionLedger, PROPOSALS_MAX, Proposal};
 pub use notes::MoneyNotes;
 pub use sums::{Balance, FareBasis, Movement, Signers, Sum};
 pub use typed::TypedSum;
 
-use crate::{BillParts, MovementKind, RideEnding};
+use crate::{BillParts, MovementKind, PaymentMethod, RideEnding};
 
 /// What the statements of an agreement say about money.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -68,6 +68,8 @@ pub struct RideAccount {
     /// The most that the driver may have collected as the fare. A bill's extras are in no claim, but can be paid.
     collectible: Amount,
     lacks_sum: bool,
+    /// What the driver has given back in its own books, without owing it.
+    credit: Amount,
 }
 
 impl RideAccount {
@@ -102,9 +104,26 @@ impl RideAccount {
             tipped,
             collectible: stated.collectible(notes, signed, drivers),
             lacks_sum: stated.took_place == Some(true) && !is_stated,
+            credit: Amount::ZERO,
         };
         account.balance = account.strike_balance();
         account
+    }
+
+    /// Adds a payment or a refund that only the driver's own books hold. A refund beyond what the driver owes is a credit.
+    pub fn add_late(&mut self, kind: MovementKind, amount: Amount, method: PaymentMethod, at: Timestamp) {
+        if kind == MovementKind::Refund {
+            self.credit = self.credit.saturating_add(amount.saturating_sub(self.balance.to_refund()));
+        }
+        let (sum, method) = (self.money(amount), Some(method));
+        self.movements.push(Movement { kind, sum, method, at, signers: Signers::Driver });
+        self.balance = self.strike_balance();
+    }
+
+    /// The part of the refunds that lowers the driver's earnings, although no signed sum has changed.
+    #[must_use]
+    pub const fn credit(&self) -> Amount {
+        self.credit
     }
 
     /// The currency of all sums.
@@ -267,7 +286,8 @@ impl RideAccount {
 
     /// What the driver has received and kept.
     fn held(&self) -> Amount {
-        self.total_of(MovementKind::Payment).saturating_sub(self.total_of(MovementKind::Refund))
+        self.total_of(MovementKind::Payment)
+            .saturating_sub(self.total_of(MovementKind::Refund).saturating_sub(self.credit))
     }
 
     fn total_of(&self, kind: MovementKind) -> Amount {

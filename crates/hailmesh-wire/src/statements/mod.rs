@@ -4,6 +4,7 @@
 mod codes;
 mod credential;
 mod extensions;
+pub(crate) mod handover;
 mod handshake;
 mod note;
 mod offer;

@@ -4,6 +4,7 @@ use std::fmt;
 
 use hailmesh_types::{AgreementId, Amount, PublicKey, Role, StatementId, Text, Timestamp};
 
+use super::handover::Handover;
 use super::{Extensions, body};
 use crate::DecodeError;
 use crate::codec::{Bytes, U8, codes, record};
@@ -191,6 +192,8 @@ pub enum NoteContent {
     Totals(PaymentTotals),
     /// The rider's word that it has got this much back in all. The last one counts.
     RefundConfirmed(Amount),
+    /// The driver names a nearer car of its fleet, and waives its cancellation fee.
+    Handover(Handover),
 }
 
 impl NoteContent {
@@ -216,6 +219,7 @@ impl NoteContent {
             Self::PaymentCorrected { .. } => 20,
             Self::Totals(_) => 21,
             Self::RefundConfirmed(_) => 22,
+            Self::Handover(_) => 23,
         }
     }
 
@@ -255,6 +259,7 @@ impl NoteContent {
             | Self::PaymentCorrected { .. }
             | Self::Totals(_)
             | Self::BillsWithdrawn(_)
+            | Self::Handover(_)
             | Self::Route(RouteNote::Answer(..) | RouteNote::Progress(_)) => side == Role::Driver,
             Self::Tip(_)
             | Self::PickupLabel(_)
@@ -293,6 +298,7 @@ impl NoteContent {
             Self::Route(note) => note.encode(),
             Self::BillsWithdrawn(bills) => bills.iter().flat_map(StatementId::as_bytes).copied().collect(),
             Self::Correction(note) => note.encode(),
+            Self::Handover(handover) => handover.encode(),
             Self::Passenger(state) => vec![state.code()],
             Self::PushToken(token) => token.encode(),
             Self::LiveLink(link) => link.as_ref().map_or_default(LiveLink::encode),
@@ -341,6 +347,7 @@ impl NoteContent {
                 None => None,
             },
             (22, _) => amount(bytes).map(Self::RefundConfirmed),
+            (23, _) => return Ok(Handover::decode(bytes).map(Self::Handover)),
             _ => return Ok(None),
         };
         let malformed = || DecodeError::new("P26.2", format!("a malformed note of type {content_type}"));

@@ -10,6 +10,7 @@ use hailmesh_terminal::paths;
 
 use super::booking::BookingArgs;
 use super::driver::{DRIVER_HELP, ShiftArgs};
+use super::fleet::FleetCarArg;
 use super::quote::QuoteArgs;
 use super::web::WebArgs;
 use super::{
@@ -108,6 +109,8 @@ pub(crate) enum Command {
         /// How many days back, today included.
         #[arg(long, env = "HAILMESH_DAYS", default_value_t = 7, value_parser = clap::value_parser!(u16).range(1..=3_660))]
         days: u16,
+        #[command(flatten)]
+        fleet: FleetCarArg,
     },
     /// List the offers near a place, or the reasons why there are none.
     Offers(OffersArgs),
@@ -141,7 +144,7 @@ pub(crate) enum Command {
     Key(KeyArgs),
     /// Manage the configuration.
     Config(ConfigArgs),
-    /// Deal with the stores that a data directory has used before its present one.
+    /// Move the journal, deal with a data directory's earlier stores, or back up a running fleet.
     Store(super::store::StoreArgs),
     /// Write all rides as a table (CSV), or with --json all that the node knows of them.
     Export(history::ExportArgs),
@@ -175,6 +178,8 @@ pub(crate) enum Command {
     ///
     /// Each row holds its receipt, so that a co-op or a tax adviser can verify the sum. Days are those of
     /// driver.time_zone, of the co-op, or else of this machine. Tips, and what a rider has not signed, are left out; disputed rides count and are marked.
+    ///
+    /// A fleet without --car writes one table for all its cars, without receipts, or a workbook with --out FILE.xlsx.
     Statement(statement::StatementArgs),
     /// Run a co-op: one link for riders, and credentials for the drivers that its staff have checked.
     #[command(subcommand)]

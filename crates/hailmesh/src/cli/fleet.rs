@@ -4,8 +4,9 @@ use std::time::Duration;
 
 use clap::builder::FalseyValueParser;
 use clap::{ArgAction, Args};
+use hailmesh_types::Place;
 
-use super::AcceptArg;
+use super::{AcceptArg, position};
 
 const HELP: &str = "\
 The fleet runs until you stop it. Your backend adds cars with PUT /v1/cars/CAR, and reports their positions with
@@ -34,12 +35,30 @@ pub(crate) struct FleetArgs {
     /// Charge by the cars' taximeters, so that the tariff gives only an estimate.
     #[arg(long, env = "HAILMESH_TAXIMETER", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub(crate) taximeter: bool,
-    /// Pause a car whose last fix is this old, 1s to 10m. Default: 30s.
+    /// Pause a car whose last fix is this old, 1s to 10m. Default: 150s, which suits trackers that report every minute.
     #[arg(long, value_name = "SPAN", env = "HAILMESH_PAUSE_AFTER", value_parser = pause_after)]
     pub(crate) pause_after: Option<Duration>,
+    /// A place where cars need not hide their position after a long pause, in degrees. Repeat the flag for several,
+    /// or put semicolons between them.
+    #[arg(long, value_name = "LAT,LON", env = "HAILMESH_DEPOTS", value_delimiter = ';', allow_hyphen_values = true, value_parser = position)]
+    pub(crate) depot: Vec<Place>,
     /// Print the OpenAPI document of a fleet's API, and run no fleet.
     #[arg(long, env = "HAILMESH_FLEET_OPENAPI", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub(crate) openapi: bool,
+}
+
+/// One of a fleet's cars, for a driver's command.
+#[derive(Debug, Clone, Args)]
+pub(crate) struct FleetCarArg {
+    /// In a fleet, mean the car of this name; `hailmesh status` lists them.
+    #[arg(long, value_name = "NAME", env = "HAILMESH_FLEET_CAR", value_parser = car_name)]
+    pub(crate) car: Option<String>,
+}
+
+/// The name becomes part of a path.
+fn car_name(text: &str) -> Result<String, &'static str> {
+    let is_plain = !text.is_empty() && text.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c));
+    is_plain.then(|| text.to_owned()).ok_or("expected the car's name in the fleet: letters, digits, - and _")
 }
 
 fn pause_after(text: &str) -> Result<Duration, &'static str> {

@@ -7,6 +7,7 @@ use clap::builder::FalseyValueParser;
 use clap::{ArgAction, ArgGroup, Args};
 use jiff::civil::Date;
 
+use super::fleet::FleetCarArg;
 use super::statement::day;
 
 /// `hailmesh export`.
@@ -25,6 +26,8 @@ pub(crate) struct ExportArgs {
     /// The last day, which is included. Default: today.
     #[arg(long, value_name = "DATE", env = "HAILMESH_EXPORT_TO", value_parser = day)]
     pub to: Option<Date>,
+    #[command(flatten)]
+    pub(crate) fleet: FleetCarArg,
 }
 
 /// `hailmesh erase`.
@@ -40,4 +43,6 @@ pub(crate) struct EraseArgs {
     /// All rides that have ended.
     #[arg(long, env = "HAILMESH_ERASE_ALL", group = "rides", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub all: bool,
+    #[command(flatten)]
+    pub(crate) fleet: FleetCarArg,
 }

@@ -6,6 +6,7 @@ use clap::builder::FalseyValueParser;
 use clap::{ArgAction, Args};
 
 use super::RideIdArg;
+use super::fleet::FleetCarArg;
 
 /// `hailmesh ride say`.
 #[derive(Debug, Clone, Args)]
@@ -62,6 +63,18 @@ pub(crate) struct PaidArgs {
     /// The amount is right, although it is over twice the sum that is open or under half of it.
     #[arg(long, env = "HAILMESH_PAID_SURE", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub sure: bool,
+    /// Record it only in your own books, unsigned, once it is too late to sign and for 90 days. REFERENCE is your name for
+    /// the entry: the same one replaces it, and --amount 0 removes it.
+    #[arg(
+        long,
+        value_name = "REFERENCE",
+        env = "HAILMESH_PAID_LATE",
+        requires = "amount",
+        conflicts_with = "after"
+    )]
+    pub late: Option<String>,
+    #[command(flatten)]
+    pub(crate) fleet: FleetCarArg,
 }
 
 /// `hailmesh ride confirm-refund`.

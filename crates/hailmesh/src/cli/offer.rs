@@ -4,6 +4,7 @@ use clap::builder::FalseyValueParser;
 use clap::{ArgAction, Args};
 use hailmesh_types::Class;
 
+use super::fleet::FleetCarArg;
 use super::{AcceptArg, class};
 
 /// `hailmesh offer`.
@@ -31,4 +32,6 @@ pub(crate) struct OfferArgs {
     pub(crate) hide_start: Option<bool>,
     #[command(flatten)]
     pub(crate) heading: super::driver::HeadingArgs,
+    #[command(flatten)]
+    pub(crate) fleet: FleetCarArg,
 }

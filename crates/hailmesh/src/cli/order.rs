@@ -66,6 +66,10 @@ pub(crate) struct PlaceArgs {
     /// The driver to ask first: its whole key, from `hailmesh quote --json`.
     #[arg(long, value_name = "KEY", env = "HAILMESH_DRIVER")]
     pub(crate) driver: Option<PublicKey>,
+    /// Allow only this driver's car: its whole key, from `hailmesh quote --json` or a fleet's `hailmesh status --json`.
+    /// Repeat it for up to 64 cars.
+    #[arg(long, value_name = "KEY", env = "HAILMESH_ONLY_DRIVERS", value_delimiter = ',')]
+    pub(crate) only_driver: Vec<PublicKey>,
     /// A note for the driver.
     #[arg(long, env = "HAILMESH_NOTE", hide_env_values = true)]
     pub(crate) note: Option<String>,

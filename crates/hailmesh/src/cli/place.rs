@@ -6,7 +6,8 @@ use std::fmt;
 use hailmesh_types::Place;
 
 /// The flags and commands that take a position.
-const POSITION_ARGS: [&str; 7] = ["--heading", "--at", "--from", "--via", "--to", "--near", "here"];
+const POSITION_ARGS: [&str; 8] =
+    ["--heading", "--at", "--depot", "--from", "--via", "--to", "--near", "here"];
 
 /// Reads a position.
 ///

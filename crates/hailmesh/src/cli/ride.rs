@@ -9,6 +9,7 @@ use clap::{ArgAction, Args, Subcommand};
 use hailmesh_types::Place;
 
 use super::correct::{CarArg, CorrectArgs};
+use super::fleet::FleetCarArg;
 use super::itinerary::{ChangeArgs, ContinueArgs, OrderArgs, PassengerTextArgs};
 use super::{member, notes, position, radius, ride_id, trip};
 
@@ -79,7 +80,12 @@ pub(crate) enum RideCommand {
     /// List the rides of the node, newest first.
     List(ListArgs),
     /// Show a ride: its history, the boarding code, the other side.
-    Show(RideIdArg),
+    Show {
+        #[command(flatten)]
+        ride: RideIdArg,
+        #[command(flatten)]
+        fleet: FleetCarArg,
+    },
     /// Follow a ride until it is over.
     Watch(RideIdArg),
     /// Cancel a ride before boarding, or stop a search.
@@ -110,6 +116,8 @@ pub(crate) enum RideCommand {
         /// FILE.change, FILE.correction and FILE.payment.
         #[arg(long, value_name = "FILE", env = "HAILMESH_RECEIPT_OUT")]
         out: Option<PathBuf>,
+        #[command(flatten)]
+        fleet: FleetCarArg,
     },
     /// Accept a request or a change (driver), a final fare or the driver's claim (rider), or a correction.
     Accept {
@@ -265,6 +273,8 @@ pub(crate) struct ListArgs {
     /// List all rides.
     #[arg(long, env = "HAILMESH_ALL", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub all: bool,
+    #[command(flatten)]
+    pub(crate) fleet: FleetCarArg,
 }
 
 /// A ride on this node.

@@ -5,6 +5,8 @@ use std::path::PathBuf;
 use clap::Args;
 use jiff::civil::Date;
 
+use super::fleet::FleetCarArg;
+
 /// `hailmesh statement`.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct StatementArgs {
@@ -15,9 +17,11 @@ pub(crate) struct StatementArgs {
     /// The last day, which is included; with --from alone, today.
     #[arg(long, value_name = "DATE", env = "HAILMESH_STATEMENT_TO", value_parser = day)]
     pub to: Option<Date>,
-    /// File to write it to (mode 0600). Default: stdout.
+    /// File to write it to (mode 0600). For a whole fleet, a name that ends in .xlsx gives a workbook. Default: stdout.
     #[arg(long, value_name = "FILE", env = "HAILMESH_STATEMENT_OUT")]
     pub out: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) fleet: FleetCarArg,
 }
 
 pub(super) fn day(text: &str) -> Result<Date, &'static str> {

@@ -1,5 +1,7 @@
 //! The arguments of `hailmesh store`.
 
+use std::path::PathBuf;
+
 use clap::{Args, Subcommand};
 
 use super::RoleArg;
@@ -10,9 +12,26 @@ pub(crate) struct StoreArgs {
     #[arg(long, env = "HAILMESH_ROLE", value_enum, global = true)]
     pub(crate) role: Option<RoleArg>,
     #[command(subcommand)]
-    pub(crate) action: StoreAction,
+    pub(crate) command: StoreCommand,
 }
 
+#[derive(Debug, Subcommand)]
+pub(crate) enum StoreCommand {
+    #[command(flatten)]
+    Stopped(StoreAction),
+    /// Copy the data directory of a running fleet, with its journal, to a new folder.
+    ///
+    /// Rides wait while the journal is copied. The folder holds the keys of all cars, so keep it private. To restore it, put
+    /// it in the place of the data directory, run `hailmesh store forget` there, and start the fleet. A journal on Postgres
+    /// needs pg_dump instead.
+    Backup {
+        /// The folder, which must not exist yet.
+        #[arg(value_name = "DIR")]
+        dir: PathBuf,
+    },
+}
+
+// The actions on a home whose node does not run.
 #[derive(Debug, Clone, Subcommand)]
 pub(crate) enum StoreAction {
     /// Move the whole journal to an empty store, and delete it from the present one.

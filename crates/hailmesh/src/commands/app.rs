@@ -16,6 +16,7 @@ use crate::cli::place::Spot;
 use crate::cli::{DriverArgs, Global, RiderArgs, RoleArg};
 use crate::client::{self, Client, Pick};
 use crate::exit::{Exit, Failure};
+use crate::fleet_home;
 use crate::homes::Homes;
 use crate::output::Output;
 
@@ -26,6 +27,10 @@ pub(super) async fn run(
     out: Output,
 ) -> Result<Exit, Failure> {
     let role = if args.drive { RoleArg::Driver } else { RoleArg::Rider };
+    if fleet_home::is_fleet(&homes.of(role)) {
+        return Err(Failure::usage("a fleet has no app of its own")
+            .hint("PUT /v1/cars/CAR/shift answers with a link to the driver's app for that car"));
+    }
     let node = match Client::open(&homes.of(role)).await {
         Ok((node, _)) => node,
         Err(failure) if failure.exit != Exit::Unreachable || args.print || args.phone => return Err(failure),

@@ -17,6 +17,7 @@ use super::{offer, role_of, settings};
 use crate::cli::{Global, RoleArg};
 use crate::client::Client;
 use crate::exit::{Exit, Failure};
+use crate::fleet_home;
 use crate::homes::Homes;
 use crate::output::Output;
 use crate::service::{self, EnabledUnit};
@@ -27,7 +28,11 @@ const DIAL_TIMEOUT: Duration = Duration::from_secs(3);
 pub(super) async fn run(global: &Global, homes: &Homes, out: Output) -> Result<Exit, Failure> {
     let mut checks = vec![clock()];
     checks.extend(service::enabled_units(global.home.as_deref()).iter().map(unit));
-    let found: Vec<_> = homes.candidates().into_iter().filter(|home| home.is_dir()).collect();
+    let mut found: Vec<_> = homes.candidates().into_iter().filter(|home| home.is_dir()).collect();
+    let fleet = homes.of(RoleArg::Fleet);
+    if !homes.is_named() && fleet_home::is_fleet(&fleet) {
+        found.push(fleet);
+    }
     if found.is_empty() {
         let usual = "start a node: `hailmesh rider`, or `hailmesh driver --at LAT,LON`";
         checks.push(match service::node_hint(&homes.candidates()) {

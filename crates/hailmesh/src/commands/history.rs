@@ -22,7 +22,9 @@ const EXPORT_TIMEOUT: Duration = Duration::from_hours(1);
 pub(super) async fn export(homes: &Homes, args: &ExportArgs, out: Output) -> Result<Exit, Failure> {
     args.from.zip(args.to).map(|(first, last)| check_order(first, last)).transpose()?;
     let nodes = client::running(homes).await?;
-    check_all_run(homes, &nodes)?;
+    if args.fleet.car.is_none() {
+        check_all_run(homes, &nodes)?;
+    }
     let zone = zone_of_nodes(&nodes).await?;
     let mut path = format!("/v1/export?anonymous={}", args.anonymous);
     let end = args.to.map(Date::tomorrow).transpose().map_err(Failure::usage)?;
@@ -96,11 +98,12 @@ async fn zone_of_nodes(nodes: &[(Client, NodeJson)]) -> Result<TimeZone, Failure
 
 pub(super) async fn erase(homes: &Homes, args: &EraseArgs, out: Output) -> Result<Exit, Failure> {
     let (nodes, query): (Vec<Client>, String) = if let Some(ride) = &args.ride {
-        let found = select_ride::find(homes, Some(ride), "erase").await?;
+        let found = select_ride::find(&homes.or_car(&args.fleet), Some(ride), "erase").await?;
         (vec![found.node], format!("?ride_id={}", found.ride.ride_id))
     } else {
         let older = args.older_than.map(|age| format!("?older_than_ms={}", age.as_millis()));
-        (client::running(homes).await?.into_iter().map(|(node, _)| node).collect(), older.unwrap_or_default())
+        let nodes = client::running(&homes.or_fleet_or_car(&args.fleet)).await?;
+        (nodes.into_iter().map(|(node, _)| node).collect(), older.unwrap_or_default())
     };
     let mut all = ErasedJson { rides: 0, forget_contacts_after: String::new() };
     for node in nodes {

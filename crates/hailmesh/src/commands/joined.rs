@@ -3,6 +3,9 @@
 use std::path::PathBuf;
 
 use axum::Router;
+use std::sync::Arc;
+
+use hailmesh_account::Storage;
 use hailmesh_account::{Coop, Joined, apply_profile, folder};
 use hailmesh_coop::{Profile, Sealed};
 use hailmesh_node::NodeHandle;
@@ -66,5 +69,9 @@ fn check_network(profile: &Profile, settings: &Settings, loaded: &Loaded) -> Res
 
 /// What the account of this node needs to follow the co-op.
 pub(super) fn client(joined: Joined, identity: &IdentityKey, home: &Home) -> Coop {
-    Coop::new(joined, identity.signing_key().clone(), folder(home.dir()), Box::new(OfficeClient))
+    client_with(joined, identity, folder(home.dir()))
+}
+
+pub(super) fn client_with(joined: Joined, identity: &IdentityKey, documents: Arc<dyn Storage>) -> Coop {
+    Coop::new(joined, identity.signing_key().clone(), documents, Box::new(OfficeClient))
 }

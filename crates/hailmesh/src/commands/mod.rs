@@ -1,6 +1,7 @@
 //! The commands.
 
 mod app;
+mod backup;
 mod booking;
 mod change;
 mod config;
@@ -42,6 +43,7 @@ mod request;
 mod ride;
 mod ride_action;
 mod ride_words;
+mod search;
 mod select_ride;
 mod settings;
 mod show;
@@ -80,13 +82,13 @@ pub(crate) async fn execute(line: CommandLine) -> Result<Exit, Failure> {
         Command::Order(command) => order::run(&homes()?, command, out).await,
         Command::Quote(args) => quote::run(&homes()?, &args, out).await,
         Command::Payee(args) => notes::payee(&homes()?, args, out).await,
-        Command::Offer(args) => offer::run(&homes()?, &args, out).await,
-        Command::Earnings { days } => earnings::run(&homes()?, days, out).await,
-        Command::Statement(args) => statement::run(&homes()?, &args, out).await,
+        Command::Offer(args) => offer::run(&homes()?.or_car(&args.fleet), &args, out).await,
+        Command::Earnings { days, fleet } => earnings::run(&homes()?.or_car(&fleet), days, out).await,
+        Command::Statement(args) => statement::run(&homes()?.or_fleet_or_car(&args.fleet), &args, out).await,
         Command::Offers(args) => offers::run(&homes()?, &args, out).await,
         Command::Status => status::run(&homes()?, out).await,
-        Command::Peers(args) => network::peers(&homes()?, args.action, out).await,
-        Command::Invite => network::invite(&homes()?, out).await,
+        Command::Peers(args) => network::peers(&homes()?.or_fleet(), args.action, out).await,
+        Command::Invite => network::invite(&homes()?.or_fleet(), out).await,
         Command::Events(args) => events::run(&homes()?, &args, out).await,
         Command::Doctor => doctor::run(&global, &homes()?, out).await,
         Command::Demo(args) => hailmesh_demo::command::run(&global, &args).await,
@@ -97,7 +99,7 @@ pub(crate) async fn execute(line: CommandLine) -> Result<Exit, Failure> {
         Command::Key(args) => key::run(&global, &homes()?, &args, out),
         Command::Config(args) => config::run(&global, &homes()?, &args, out).await,
         Command::Prices => prices::run(&global, &homes()?, out).await,
-        Command::Export(args) => history::export(&homes()?, &args, out).await,
+        Command::Export(args) => history::export(&homes()?.or_car(&args.fleet), &args, out).await,
         Command::Erase(args) => history::erase(&homes()?, &args, out).await,
         Command::Join(args) => join::run(&homes()?, &args, out).await,
         Command::Enrol(args) => member::enrol(&homes()?, args, out).await,

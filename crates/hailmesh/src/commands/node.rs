@@ -6,6 +6,7 @@ mod gpsd;
 mod setup;
 mod siblings;
 mod terminal;
+mod token;
 mod track;
 
 use std::net::SocketAddr;
@@ -16,22 +17,22 @@ use std::time::Duration;
 use figment::value::Dict;
 use futures::future::OptionFuture;
 use hailmesh_account::{Account, Fleet, MapFiles, folder};
-use hailmesh_api::{ApiConfig, PublicAddress, ServeError, Server, Token, periods_json, profile_json};
+use hailmesh_api::{ApiConfig, PublicAddress, ServeError, Server, periods_json, profile_json};
 use hailmesh_market::{Action, Role, SideState};
 use hailmesh_node::config::{FEES, Loaded, REQUIRED_PRICES, Settings};
-use hailmesh_node::home::{
-    Existing, Home, HomeLock, SMALL_FILE_LIMIT, check_private, read_within, write_private,
-};
+use hailmesh_node::home::{Existing, Home, HomeLock, write_private};
 use hailmesh_node::keys::IdentityKey;
 use hailmesh_node::{Finding, Node, NodeConfig, NodeHandle, StartError, StartOptions};
 use hailmesh_office::{DESK_FOLDER, DeskService};
+use hailmesh_rt::FileWatch;
 use hailmesh_site::Site;
-use hailmesh_types::{Place, plain_text};
+use hailmesh_types::Place;
 use hailmesh_wire::RideState;
 use prometheus_client::registry::Registry;
 use tokio_util::sync::CancellationToken;
 
 use self::desk::DeskLaunch;
+use self::token::{follow_token, token_of};
 use super::health::{Monitor, Subjects};
 pub(super) use super::joined::Hosted;
 use super::ride_words::{called, state};
@@ -47,8 +48,6 @@ use crate::signals::Signals;
 use crate::telemetry;
 use crate::track::Track;
 
-/// How often the node checks the file with the API's token.
-const TOKEN_POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// How often a relay on a full disk tries to write api.json.
 const API_FILE_RETRY_DELAY: Duration = Duration::from_secs(1);
 
@@ -187,7 +186,7 @@ impl<'a> NodeLaunch<'a> {
             None => joined::read(self.homes, &self.settings, &self.loaded)?,
         };
         let home = Home::open(dir).map_err(|error| self.refused(&StartError::from(error)))?;
-        let identity = self.identity(&home)?;
+        let (identity, token_file) = (self.identity(&home)?, self.watch_token(&home)?);
         let coop = joined.map(|joined| joined::client(joined, &identity, &home));
         let site = site::open(web, home.dir(), &identity).await?;
         if site.is_some() && self.role == RoleArg::Relay {
@@ -316,7 +315,7 @@ impl<'a> NodeLaunch<'a> {
         let ended = tokio::select! {
             ended = &mut task => Some(ended),
             () = signals.next() => None,
-            () = follow_token(&home, server.as_ref()) => None,
+            () = follow_token(&home, server.as_ref(), token_file) => None,
             Some(()) = OptionFuture::from(monitor.map(|monitor| monitor.run(&node, server.as_ref()))) => None,
         };
         for task in drive.into_iter().chain(gpsd).chain(site) {
@@ -392,6 +391,11 @@ impl<'a> NodeLaunch<'a> {
         IdentityKey::load_or_create(home, passphrase).map_err(|error| self.refused(&StartError::from(error)))
     }
 
+    fn watch_token(&self, home: &Home) -> Result<FileWatch, Failure> {
+        FileWatch::new(self.settings.api.enabled.then(|| home.api_token()).as_slice())
+            .map_err(|error| Failure::failed(format!("{}: {error}", home.api_token().display())))
+    }
+
     /// The address of the API; none when it is switched off.
     fn api_addr(&self) -> Result<Option<SocketAddr>, Failure> {
         if !self.settings.api.enabled {
@@ -455,7 +459,7 @@ impl<'a> NodeLaunch<'a> {
             rider: self.settings.rider.clone(),
             maps: self.maps(home),
             outside: self.public_address()?,
-            fleet,
+            fleet: fleet.map(|fleet| (fleet, crate::statement_workbook::write as _)),
             ..ApiConfig::new(token)
         };
         let server = Server::start(account.clone(), config).await.map_err(Failure::failed)?;
@@ -623,44 +627,5 @@ fn remove_api_file(home: &Home) {
         && error.kind() != std::io::ErrorKind::NotFound
     {
         tracing::warn!(path = %path.display(), %error, "not removed");
-    }
-}
-
-/// The administrator's token of a home. It stays the same across runs, so that the tokens
-/// derived from it stay valid. The node makes a new one if there is none, or if other users
-/// could read it.
-fn token_of(home: &Home) -> std::io::Result<Token> {
-    let path = home.api_token();
-    match read_within(&path, SMALL_FILE_LIMIT) {
-        Ok(bytes) => {
-            if let (Ok(token), Ok(())) =
-                (Token::parse(&plain_text(&bytes).unwrap_or_default()), check_private(&path))
-            {
-                return Ok(token);
-            }
-        }
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => {}
-        Err(error) => return Err(error),
-    }
-    let token = Token::random().map_err(std::io::Error::other)?;
-    write_private(&path, format!("{}\n", token.expose()).as_bytes(), Existing::Replace)?;
-    Ok(token)
-}
-
-/// Revokes all tokens when their file is replaced or removed; never returns.
-async fn follow_token(home: &Home, server: Option<&Server>) {
-    let Some(server) = server else { return std::future::pending().await };
-    let mut polls = tokio::time::interval(TOKEN_POLL_INTERVAL);
-    polls.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
-    loop {
-        polls.tick().await;
-        match token_of(home) {
-            Ok(token) => {
-                if server.replace_token(token) {
-                    tracing::warn!("the file api-token has changed: the node has revoked all earlier tokens");
-                }
-            }
-            Err(error) => tracing::debug!(%error, "api-token cannot be read"),
-        }
     }
 }

@@ -34,6 +34,7 @@ async fn place(node: &Client, args: PlaceArgs, out: Output) -> Result<OrderJson,
     name_passenger(&mut trip, &args.person);
     trip.allow_taximeter = args.consent.allow_taximeter;
     trip.driver = args.driver.map(|key| key.to_string());
+    trip.only_drivers = args.only_driver.iter().map(ToString::to_string).collect();
     trip.max_fare = args.max_fare.map(|limit| limit.amount.minor());
     trip.currency = args.max_fare.map(|limit| limit.currency.to_string());
     trip.note = args.note.unwrap_or_default();

@@ -37,11 +37,17 @@ pub(super) async fn pay(homes: &Homes, args: &PayArgs, out: Output) -> Result<()
 
 /// Records a payment or a refund, as `action` says.
 pub(super) async fn record(homes: &Homes, action: &str, args: &PaidArgs, out: Output) -> Result<(), Failure> {
-    let found = select_ride::find(homes, args.ride.ride.as_deref(), action).await?;
+    let found = select_ride::find(&homes.or_car(&args.fleet), args.ride.ride.as_deref(), action).await?;
     let sum =
         |flag, text: &Option<String>| text.as_ref().map(|text| sum_for(flag, text, &found.ride)).transpose();
     let usual = if args.transfer { PaymentMethod::Transfer } else { PaymentMethod::Cash };
     let method = args.method.clone().unwrap_or_else(|| usual.name().to_owned());
+    if let Some(reference) = &args.late {
+        let kind = if action == "paid" { "payment" } else { "refund" };
+        let amount = sum("--amount", &args.amount)?;
+        let entry = json!({ "reference": reference, "kind": kind, "method": method, "amount": amount });
+        return print(&found, &post(&found, "late-entries", &entry, false).await?, out);
+    }
     let mut entry =
         ReceivedJson { method, amount: sum("--amount", &args.amount)?, after: sum("--after", &args.after)? };
     if entry.after.is_none() && io::stdin().is_terminal() {
@@ -79,6 +85,12 @@ pub(super) async fn post(
         Err(refused) => refused,
     };
     let (failure, name) = (found.named(failure), called(&found.ride));
+    // A node that keeps only the record of a ride does not know it for an action.
+    if matches!(action, "paid" | "refund") && matches!(code.as_str(), "payment_expired" | "unknown_ride") {
+        return Err(
+            failure.hint("add `--late REFERENCE --amount SUM` to record it in your own books, for 90 days")
+        );
+    }
     let account = found.node.get::<PaymentJson>(&found.path("payment")).await?.account;
     let (paid, refunded) = account.map_or((None, None), |account| (account.paid, account.refunded));
     let typed = |sum| output::money(&sum).replace(' ', "");

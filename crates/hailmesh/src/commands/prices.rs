@@ -20,6 +20,7 @@ use super::{joined, settings};
 use crate::cli::{Global, RoleArg};
 use crate::client::Client;
 use crate::exit::{Exit, Failure};
+use crate::fleet_home;
 use crate::homes::Homes;
 use crate::output::{Output, say};
 
@@ -77,6 +78,10 @@ pub(super) async fn run(global: &Global, homes: &Homes, out: Output) -> Result<E
         (list.classes.iter().cloned().map(schedule).collect(), warnings_of_office(&office, homes).await?)
     } else {
         let home = homes.of(RoleArg::Driver);
+        if fleet_home::is_fleet(&home) || !home.is_dir() && fleet_home::is_fleet(&homes.of(RoleArg::Fleet)) {
+            return Err(Failure::usage("each car of a fleet has its own prices")
+                .hint("`hailmesh offer --car NAME` prints them while the fleet runs"));
+        }
         let loaded = settings::load(global, homes, &home, settings::of_global(global))?;
         let prices = DriverPrices::read(&loaded, homes, &home).await?;
         if !prices.is_chosen {

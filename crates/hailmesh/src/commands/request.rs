@@ -1,13 +1,12 @@
 //! `hailmesh ride request`: requests a ride and waits until it is confirmed.
 
-use std::convert::Infallible;
 use std::io::{self, IsTerminal as _};
 use std::time::{Duration, Instant};
 
 use base64::Engine as _;
 use hailmesh_api::schemas::{
     CheckJson, DoneJson, ExplainJson, NoMatchJson, PassengerTextJson, QuoteRequestJson, QuotesJson, RideJson,
-    RideRequestJson, RideSummary, StateJson, WaypointJson,
+    RideRequestJson, StateJson, WaypointJson,
 };
 use hailmesh_market::codes::Reason;
 use hailmesh_market::{NoMatch, STOPS_MAX};
@@ -19,6 +18,7 @@ use super::locate::{near, waypoint, waypoints};
 use super::prompt::{ask, confirm};
 use super::ride_action::details;
 use super::ride_words::{called, eta, is_confirmed, next_step, refusal, vehicle};
+use super::search::{Search, has_ended_for};
 use super::select_ride::SelectedRide;
 use super::{itinerary, late_car};
 use crate::cli::itinerary::{OrderArgs, PassengerArgs, StopArgs};
@@ -30,19 +30,15 @@ use crate::homes::Homes;
 use crate::output::{self, Output};
 use crate::signals::Signals;
 
-/// Additional time for the node after the search, so that the search ends by itself and
-/// gives the reason.
-const SEARCH_MARGIN: Duration = Duration::from_secs(2);
 /// How often the command asks what its search waits for.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(4);
 /// How long, and how often, the command looks for cars to learn the currency of an amount
 /// without one.
 pub(super) const QUOTE_TIMEOUT: Duration = Duration::from_secs(5);
-/// The longest that one call of the API waits.
-const CALL_WAIT_MAX: Duration = Duration::from_mins(2);
 /// How long after an agreement a driver's node may take to say that it is on its way.
 const EN_ROUTE_TIMEOUT: Duration = Duration::from_secs(2);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
+const KEY_BYTES_MAX: usize = 128;
 
 pub(super) async fn run(
     homes: &Homes,
@@ -51,7 +47,6 @@ pub(super) async fn run(
     hail: Option<PublicKey>,
     out: Output,
 ) -> Result<Exit, Failure> {
-    let path = &hail.map_or_else(|| "/v1/rides".to_owned(), |key| format!("/v1/rides?hail={key}"));
     let trip = asked(&args.trip)?;
     let node = client::find(homes, Pick::Rider, out).await?;
     let trip = find(&node, trip, &order.stops, out).await?;
@@ -63,34 +58,19 @@ pub(super) async fn run(
     body.driver.clone_from(&driver);
     body.max_fare = limit.map(|limit| limit.amount.minor());
     body.currency = limit.map(|limit| limit.currency.to_string());
-    body.patience_ms = u32::try_from(args.wait.as_millis()).ok();
     body.note.clone_from(&args.note);
     name_passenger(&mut body, &order.person);
     // Signals are caught before the search begins: a user who stops this process must not
     // leave a search behind.
     let mut stop = Signals::new()?;
-    // The first answer gives the id, which is needed to cancel an interrupted search.
-    let begun: Result<RideJson, _> = node.post_once(path, &body, &key, Duration::ZERO).await;
-    let begun = match begun {
-        Ok(begun) => begun,
+    let mut search = match Search::begin(&node, body, &key, hail, args.wait).await {
+        Ok(search) => search,
         Err(failure) => return Err(node.named(failure).await),
     };
-    let ride = begun.summary.ride_id.clone();
-    let answered = async {
-        let mut left = args.wait + SEARCH_MARGIN;
-        loop {
-            let now = node.post_once::<RideJson>(path, &body, &key, left.min(CALL_WAIT_MAX)).await?;
-            left = left.saturating_sub(CALL_WAIT_MAX);
-            if left.is_zero() || !is_searching(&now.summary) {
-                return Ok::<_, Failure>(now);
-            }
-        }
-    };
-    let settled = tokio::select! {
-        settled = answered => settled?,
-        never = report_progress(&node, &begun.summary, limit.is_some(), out) => match never {},
+    tokio::select! {
+        ended = follow(&node, &mut search, limit.is_some(), out) => ended?,
         () = stop.next() => {
-            let now = call_off(&node, &ride).await?;
+            let now = search.call_off().await?;
             if is_confirmed(&now.summary) {
                 out.remark("the ride was confirmed before the search could stop, and it goes on:");
                 firm(&node, &now, out).await?;
@@ -101,8 +81,8 @@ pub(super) async fn run(
             }
             return Ok(Exit::Interrupted);
         }
-    };
-    let settled = if is_searching(&settled.summary) { call_off(&node, &ride).await? } else { settled };
+    }
+    let settled = search.call_off().await?;
     if is_confirmed(&settled.summary) {
         firm(&node, &settled, out).await?;
         if driver.is_some() && driver != settled.summary.counterparty {
@@ -132,11 +112,15 @@ pub(super) async fn run(
     Ok(Exit::NoMatch)
 }
 
-/// Says what the search waits for, whenever that has changed.
-async fn report_progress(node: &Client, ride: &RideSummary, has_limit: bool, out: Output) -> Infallible {
-    let mut said = None;
-    loop {
-        tokio::time::sleep(PROGRESS_INTERVAL).await;
+/// Waits for the end of the search, and says what it waits for, whenever that has changed.
+async fn follow(node: &Client, search: &mut Search<'_>, has_limit: bool, out: Output) -> Result<(), Failure> {
+    let (mut said, mut asked_at) = (None, Instant::now());
+    while search.goes_on().await? {
+        if asked_at.elapsed() < PROGRESS_INTERVAL || is_confirmed(&search.ride.summary) {
+            continue;
+        }
+        asked_at = Instant::now();
+        let ride = &search.ride.summary;
         // The wait for the search itself reports a node that fails.
         let Ok(details) = details(node, &ride.ride_id).await else { continue };
         let dearer_car = late_car::dearer_car(ride, details.waits_for.as_ref()).filter(|_| !has_limit);
@@ -148,6 +132,7 @@ async fn report_progress(node: &Client, ride: &RideSummary, has_limit: bool, out
             said = Some(why);
         }
     }
+    Ok(())
 }
 
 pub(super) fn name_passenger(request: &mut RideRequestJson, person: &PassengerArgs) {
@@ -313,24 +298,6 @@ fn agreed(fare: &str) -> Result<Option<Money>, Failure> {
     is_yes.then(|| Money::read(fare, None).map_err(Failure::failed)).transpose()
 }
 
-/// Whether the search for a driver still runs.
-fn is_searching(ride: &RideSummary) -> bool {
-    matches!(ride.state(), Some(RideState::Requested | RideState::Held | RideState::Committed))
-}
-
-/// Stops a search. If the ride has become confirmed in the meantime, it stays.
-async fn call_off(node: &Client, ride: &str) -> Result<RideJson, Failure> {
-    let path = format!("/v1/rides/{ride}");
-    let now: RideJson = node.get(&path).await?;
-    if is_searching(&now.summary)
-        && let Err(failure) = node.post::<RideJson>(&format!("{path}/cancel"), &json!({})).await
-        && failure.exit != Exit::Failed
-    {
-        return Err(failure);
-    }
-    node.get(&path).await
-}
-
 /// The time to the pickup of a ride that has just become confirmed. An agreement may know only the car's cell, so the
 /// command waits a moment for the driver's node to say the real drive.
 async fn pickup_eta_ms(node: &Client, ride: &RideJson) -> Option<u64> {
@@ -419,8 +386,7 @@ async fn firm(node: &Client, ride: &RideJson, out: Output) -> Result<(), Failure
 }
 
 fn has_clock_jumped(ride: &RideJson) -> bool {
-    let reason = ride.history.last().and_then(|step| step.message.as_ref());
-    reason.is_some_and(|reason| reason.code == Reason::ClockJumped.message().code)
+    has_ended_for(ride, &Reason::ClockJumped)
 }
 
 fn needs_taximeter(no_match: &NoMatchJson) -> bool {
@@ -539,6 +505,10 @@ fn document(
 
 pub(super) fn idempotency_key(args: &RequestArgs) -> Result<String, Failure> {
     if let Some(key) = &args.idempotency_key {
+        if key.is_empty() || key.len() > KEY_BYTES_MAX || !key.bytes().all(|byte| byte.is_ascii_graphic()) {
+            let expected = format!("expected 1 to {KEY_BYTES_MAX} visible ASCII characters");
+            return Err(Failure::usage(format!("--idempotency-key {key:?}: {expected}")));
+        }
         return Ok(key.clone());
     }
     let mut bytes = [0; 16];

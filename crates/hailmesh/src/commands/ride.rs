@@ -43,14 +43,17 @@ pub(super) async fn run(homes: &Homes, action: RideCommand, out: Output) -> Resu
         RideCommand::Change(args) => return change::run(homes, &args, out).await,
         RideCommand::Continue(args) => return itinerary::pass_stop(homes, &args, out).await,
         RideCommand::PassengerText(args) => return itinerary::passenger_text(homes, &args, out).await,
-        RideCommand::List(args) => list(homes, &args, out).await?,
-        RideCommand::Show(ride) => {
-            show::run(&select_ride::find(homes, ride.ride.as_deref(), "show").await?, out).await?
+        RideCommand::List(args) => list(&homes.or_fleet_or_car(&args.fleet), &args, out).await?,
+        RideCommand::Show { ride, fleet } => {
+            let found = select_ride::find(&homes.or_car(&fleet), ride.ride.as_deref(), "show").await?;
+            show::run(&found, out).await?;
         }
         RideCommand::Watch(ride) => {
-            return show::watch(&select_ride::find(homes, ride.ride.as_deref(), "show").await?, out).await;
+            return show::watch(select_ride::find(homes, ride.ride.as_deref(), "show").await?, out).await;
         }
-        RideCommand::Receipt { ride, out: file } => receipt::run(homes, &ride, file.as_deref(), out).await?,
+        RideCommand::Receipt { ride, out: file, fleet } => {
+            receipt::run(&homes.or_car(&fleet), &ride, file.as_deref(), out).await?;
+        }
         RideCommand::Cancel { ride, fee } => cancel(homes, &ride, fee.as_deref(), out).await?,
         RideCommand::AllowFare { ride, fare } => late_car::allow_fare(homes, &ride, &fare, out).await?,
         RideCommand::Accept { ride, total, car } => {
@@ -179,16 +182,24 @@ async fn list(homes: &Homes, args: &ListArgs, out: Output) -> Result<(), Failure
         balance(ride).filter(|words| !is_free || words != "settled")
     };
     let has_balances = items.iter().any(|ride| balance_of(&ride.summary).is_some());
+    let has_cars = items.iter().any(|ride| ride.car.is_some());
     let row = |ride: &ListedRideJson| {
         let mut row = row_of(&ride.summary, cost(&ride.summary, ride.price.as_ref()));
+        if has_cars {
+            row.insert(1, ride.car.clone().unwrap_or_default());
+        }
         row.extend(balance_of(&ride.summary));
         row
     };
-    let columns =
-        ["RIDE", "ROLE", "STATE", "COST", "SINCE"].into_iter().chain(has_balances.then_some("BALANCE"));
-    out.table(&Vec::from_iter(columns), items.iter().map(row).collect())?;
+    let mut columns = vec!["RIDE", "ROLE", "STATE", "COST", "SINCE"];
+    if has_cars {
+        columns.insert(1, "CAR");
+    }
+    columns.extend(has_balances.then_some("BALANCE"));
+    out.table(&columns, items.iter().map(row).collect())?;
     if let Some(next) = next {
-        out.remark(format!("for older rides: hailmesh ride list --before {next} (or --all)"));
+        let car = args.fleet.car.as_ref().map_or_default(|car| format!(" --car {car}"));
+        out.remark(format!("for older rides: hailmesh ride list{car} --before {next} (or --all)"));
     }
     Ok(())
 }

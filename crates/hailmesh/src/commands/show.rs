@@ -2,15 +2,16 @@
 
 use std::time::Duration;
 
-use hailmesh_api::schemas::{ContactJson, MessagesJson, RideJson, StateJson};
+use hailmesh_api::schemas::{ContactJson, MessagesJson, OrderJson, OrdersJson, RideJson, StateJson};
 use hailmesh_types::Role;
-use hailmesh_wire::RideState;
+use hailmesh_wire::{HandoverCause, RideState};
 
 use super::ride_action::{details, next_step_on};
 use super::ride_words::{
     FINISHING, UNDELIVERED, balance, bill_items, called, commands_for, corrections, cost, eta, next_step,
     objections, other_car, refusal, state, state_in_words, vehicle, wanted,
 };
+use super::search::is_looking;
 use super::select_ride::SelectedRide;
 use super::{drivers, itinerary, late_car, notes, payment};
 use crate::exit::{Exit, Failure};
@@ -38,6 +39,9 @@ pub(super) async fn run(found: &SelectedRide, out: Output) -> Result<(), Failure
         }
         if let Some(waits_for) = &details.waits_for {
             document["waits_for"] = serde_json::json!(waits_for);
+        }
+        if let Some(handover) = &details.handover {
+            document["handover"] = serde_json::json!(handover);
         }
         if !itinerary::fields(&route).is_empty() {
             document["itinerary"] = serde_json::json!(route);
@@ -108,6 +112,10 @@ pub(super) async fn run(found: &SelectedRide, out: Output) -> Result<(), Failure
     add("driver's key", driver.as_ref().map(|driver| driver.key.clone()));
     add("complaint", driver.and_then(|driver| driver.complaint));
     add("vehicle", ride.vehicle.as_ref().map(vehicle));
+    if let Some(handover) = &details.handover {
+        add("handed over", Some(handover_cause(&handover.cause).to_owned()));
+        add("replaces", Some(format!("agreement {}", handover.replaces)));
+    }
     add("earlier car", details.earlier_car.as_ref().and_then(|car| car.vehicle.as_ref()).map(vehicle));
     for car in &details.other_cars {
         add("other car", Some(other_car(car, called(summary))));
@@ -182,6 +190,16 @@ async fn warning(found: &SelectedRide, ride: &RideJson) -> Option<&'static str> 
     (state.peers == 0).then_some("your node is connected to no peer: check your own network")
 }
 
+fn handover_cause(cause: &str) -> &str {
+    if cause == HandoverCause::Breakdown.name() {
+        "the first car has had a breakdown"
+    } else if cause == HandoverCause::Nearer.name() {
+        "this car was nearer than the first"
+    } else {
+        cause
+    }
+}
+
 fn seen_at(ride: &RideJson) -> Option<String> {
     let (point, at) = ride.seen_at.zip(ride.seen.as_ref())?;
     Some(format!("{},{} at {}", point.lat, point.lon, output::dated_clock(at)))
@@ -216,9 +234,11 @@ fn silence(ride: &RideJson) -> Option<&'static str> {
     })
 }
 
-/// Prints a line for every change of a ride until it is over.
-pub(super) async fn watch(found: &SelectedRide, out: Output) -> Result<Exit, Failure> {
+/// Prints a line for every change of a ride until it is over. If the user's own order replaces the ride, it goes on with
+/// the next one.
+pub(super) async fn watch(mut found: SelectedRide, out: Output) -> Result<Exit, Failure> {
     let mut stop = Signals::new()?;
+    let order_path = personal_order(&found).await.map(|order| format!("/v1/orders/{}", order.order_key));
     let mut ticks = tokio::time::interval(POLL_INTERVAL);
     ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     let mut before = String::new();
@@ -234,6 +254,13 @@ pub(super) async fn watch(found: &SelectedRide, out: Output) -> Result<Exit, Fai
             }
         }
         let ride: RideJson = found.node.get(&format!("/v1/rides/{}", found.ride.ride_id)).await?;
+        let order: Option<OrderJson> = match &order_path {
+            Some(path) if !ride.summary.is_open() => Some(found.node.get(path).await?),
+            _ => None,
+        };
+        let is_order_looking = order.as_ref().is_some_and(is_looking);
+        let next_ride =
+            order.and_then(|order| order.ride).filter(|next| next.summary.ride_id != found.ride.ride_id);
         let mut line = format!("ride {} is {}", called(&ride.summary), state(&ride.summary));
         let fare = output::fare_of(&ride).filter(|_| ride.summary.state() == Some(RideState::Firm));
         line.extend(fare.map(|fare| format!(", for {fare}")));
@@ -249,11 +276,15 @@ pub(super) async fn watch(found: &SelectedRide, out: Output) -> Result<Exit, Fai
                 .chain(late_car::dearer_car(&ride.summary, details.waits_for.as_ref()))
                 .map(|text| format!("\n{text}")),
         );
-        line.extend(warning(found, &ride).await.map(|warning| format!("\n{warning}")));
+        line.extend(warning(&found, &ride).await.map(|warning| format!("\n{warning}")));
         line.extend(silence(&ride).map(|silence| format!("\n{silence}")));
-        let route = itinerary::of(found).await?;
+        let route = itinerary::of(&found).await?;
         line.extend(itinerary::fields(&route).iter().map(|(name, value)| format!("\n{name}: {value}")));
-        line.extend(next_step_on(&ride, &route).map(|next| format!("\nnext: {next}")));
+        if is_order_looking || next_ride.is_some() {
+            line.push_str("\nyour node looks for another car");
+        } else {
+            line.extend(next_step_on(&ride, &route).map(|next| format!("\nnext: {next}")));
+        }
         if line != before {
             if out.json {
                 out.document(&ride)?;
@@ -262,8 +293,17 @@ pub(super) async fn watch(found: &SelectedRide, out: Output) -> Result<Exit, Fai
             }
             before = line;
         }
-        if !ride.summary.is_open() {
+        if let Some(next) = next_ride {
+            found = SelectedRide::new(found.node, next.summary, next.price);
+        } else if !ride.summary.is_open() && !is_order_looking {
             return Ok(Exit::Ok);
         }
     }
+}
+
+/// The open personal order that follows a ride, if the node can tell.
+async fn personal_order(found: &SelectedRide) -> Option<OrderJson> {
+    let orders: OrdersJson = found.node.get("/v1/orders").await.ok()?;
+    let follows = |ride: &RideJson| ride.summary.ride_id == found.ride.ride_id;
+    orders.items.into_iter().find(|order| order.personal && order.ride.as_ref().is_some_and(follows))
 }

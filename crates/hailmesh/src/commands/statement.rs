@@ -12,19 +12,27 @@ use jiff::tz::TimeZone;
 use serde_json::{Value, json};
 
 use crate::cli::statement::StatementArgs;
-use crate::client::{self, Pick};
+use crate::client::{self, Client, Pick};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
 
 /// How long a node may take to read the rides of years.
 pub(super) const REQUEST_TIMEOUT: Duration = Duration::from_hours(1);
+const WORKBOOK_TYPE: &str = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet";
 
 pub(super) async fn run(homes: &Homes, args: &StatementArgs, out: Output) -> Result<Exit, Failure> {
     if let Some((first, last)) = args.from.zip(args.to) {
         check_order(first, last)?;
     }
     let node = client::find(homes, Pick::Driver, out).await?;
+    if node.is_fleet() {
+        return of_fleet(&node, args, out).await;
+    }
+    if wants_workbook(args) {
+        return Err(Failure::usage("only the statement of a whole fleet can be a workbook (.xlsx)")
+            .hint("a driver's statement holds its receipts, and is CSV: name a file that ends in .csv"));
+    }
     let zone = zone_of_days(&node.get("/v1/hours").await?)?;
     let (first, last) = period(args, day_at(jiff::Timestamp::now(), &zone)).map_err(Failure::usage)?;
     check_order(first, last)?;
@@ -56,6 +64,45 @@ pub(super) async fn run(homes: &Homes, args: &StatementArgs, out: Output) -> Res
         out.remark(sum);
     }
     Ok(Exit::Ok)
+}
+
+/// One table or workbook for all cars. The fleet itself reads the days in its zone.
+async fn of_fleet(fleet: &Client, args: &StatementArgs, out: Output) -> Result<Exit, Failure> {
+    let today = match args.to {
+        Some(last) => last,
+        None => day_at(jiff::Timestamp::now(), &zone_of_fleet(fleet).await?),
+    };
+    let (first, last) = period(args, today).map_err(Failure::usage)?;
+    check_order(first, last)?;
+    let (format, kind) =
+        if wants_workbook(args) { ("&format=xlsx", WORKBOOK_TYPE) } else { ("", "text/csv") };
+    let bytes = fleet
+        .file_at(&format!("/v1/statement?from={first}&to={last}{format}"), kind, REQUEST_TIMEOUT)
+        .await?;
+    if let Some(file) = &args.out {
+        save(file, &bytes)?;
+        out.remark(format!("wrote the statement of {first} to {last} to {}", file.display()));
+    }
+    let table = args.out.is_none().then(|| String::from_utf8_lossy(&bytes));
+    if out.json {
+        out.document(&json!({ "from": first.to_string(), "to": last.to_string(), "csv": table }))?;
+    } else if let Some(table) = table {
+        out.line(table.trim_end())?;
+    }
+    Ok(Exit::Ok)
+}
+
+/// The zone that a statement without rides names. A fleet whose zone has no name uses this machine's.
+async fn zone_of_fleet(fleet: &Client) -> Result<TimeZone, Failure> {
+    let path = "/v1/statement?from=2000-01-01&to=2000-01-01";
+    let empty = fleet.file_at(path, "application/json", REQUEST_TIMEOUT).await?;
+    let empty: Value = serde_json::from_slice(&empty).map_err(Failure::failed)?;
+    let named = empty["time_zone"].as_str().and_then(|name| hailmesh_office::read_time_zone(name).ok());
+    Ok(named.unwrap_or_else(TimeZone::system))
+}
+
+fn wants_workbook(args: &StatementArgs) -> bool {
+    args.out.as_deref().and_then(Path::extension).is_some_and(|ending| ending.eq_ignore_ascii_case("xlsx"))
 }
 
 /// Sums for `--json`, in minor units.

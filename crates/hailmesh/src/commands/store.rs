@@ -7,9 +7,9 @@ use hailmesh_store::StoreUrl;
 use serde_json::json;
 
 use super::coop::copies;
-use super::{key, settings};
-use crate::cli::Global;
-use crate::cli::store::{StoreAction, StoreArgs};
+use super::{backup, key, settings};
+use crate::cli::store::{StoreAction, StoreArgs, StoreCommand};
+use crate::cli::{Global, RoleArg};
 use crate::exit::{Exit, Failure};
 use crate::fleet_home;
 use crate::homes::Homes;
@@ -21,27 +21,40 @@ pub(super) async fn run(
     args: &StoreArgs,
     out: Output,
 ) -> Result<Exit, Failure> {
+    let action = match &args.command {
+        StoreCommand::Stopped(action) => action,
+        StoreCommand::Backup { dir } => {
+            return backup::run(&homes.of(args.role.unwrap_or(RoleArg::Fleet)), dir, out).await;
+        }
+    };
     let home = key::existing(&homes.single(args.role)?)?;
     let settings = settings::load(global, homes, home.dir(), settings::of_global(global))?.settings;
     if home.dir().join(hailmesh_office::STORE_FILE).exists() {
-        match args.action {
+        match action {
             StoreAction::Adopt => return copies::adopt(&home, out).await.map(|()| Exit::Ok),
             StoreAction::Forget => return copies::forget(&home, out).await.map(|()| Exit::Ok),
             StoreAction::Move { .. } | StoreAction::Clear => {}
         }
     }
     if fleet_home::is_fleet(home.dir()) {
-        if let StoreAction::Move { to } = &args.action
-            && to != "home"
-        {
-            fleet_home::check_store(to)?;
+        // The cars of a fleet of version 1 have homes of their own until its next start.
+        let cars = hailmesh_account::car_homes(home.dir()).map_err(Failure::failed)?;
+        if let StoreAction::Move { to } = action {
+            if to != "home" {
+                fleet_home::check_store(to)?;
+            }
+            if let Some(left) = cars.values().next() {
+                let refusal =
+                    Failure::failed(format!("{} is not in the fleet's journal yet", left.display()));
+                return Err(refusal.hint("start the fleet once, or take the folder away if it is no car's"));
+            }
         }
         // Each step is safe to repeat, so a command that has stopped at one car is simply run again.
         let _lock = home.lock().map_err(key::refused_home)?;
-        for car in fleet_home::cars(home.dir()).map_err(Failure::failed)? {
+        for (car, dir) in cars {
             let of_car = async {
-                let home = key::existing(&fleet_home::of_car(home.dir(), &car))?;
-                run_in(global, &home, &settings, args, Output { quiet: true, ..out }).await
+                let home = key::existing(&dir)?;
+                run_in(global, &home, &settings, action, Output { quiet: true, ..out }).await
             };
             let named =
                 |failure: Failure| Failure { message: format!("car {car}: {}", failure.message), ..failure };
@@ -51,19 +64,19 @@ pub(super) async fn run(
             }
         }
     }
-    run_in(global, &home, &settings, args, out).await
+    run_in(global, &home, &settings, action, out).await
 }
 
 async fn run_in(
     global: &Global,
     home: &Home,
     settings: &Settings,
-    args: &StoreArgs,
+    action: &StoreAction,
     out: Output,
 ) -> Result<Exit, Failure> {
     let named: StoreUrl = settings.store_url(Some(home.dir())).parse().map_err(Failure::usage)?;
     let options = settings.store.options();
-    match &args.action {
+    match action {
         StoreAction::Move { to } => {
             let (url, identity) =
                 (home.store_at(to).map_err(Failure::usage)?, key::load(global, home)?.public());

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use hailmesh_node::market::Update;
-use hailmesh_node::{EVENTS_KEPT, NodeEvent, NodeHandle, NodeUpdate};
+use hailmesh_node::{EVENTS_KEPT, NodeEvent, NodeUpdate};
 use hailmesh_types::{Cell, Private};
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
@@ -38,26 +38,23 @@ pub(super) struct FleetEvents {
 }
 
 impl FleetEvents {
-    /// Adds the events of a car until its node ends.
-    pub(super) async fn follow(&self, car: &str, node: &NodeHandle) {
-        let mut updates = node.updates(Some(0));
-        while let Some(update) = updates.next().await {
-            let pickup = match update.event {
-                // The connections of hundreds of cars would crowd out their requests.
-                NodeEvent::PeerUp { .. } | NodeEvent::PeerDown { .. } => continue,
-                NodeEvent::Market(Update::Asked { ride, .. }) => {
-                    node.ride(ride).await.ok().flatten().and_then(|view| view.details.pickup_cell)
-                }
-                _ => None,
-            };
-            let mut kept = self.kept();
-            let id = kept.back().map_or(0, |last| last.update.id) + 1;
-            if kept.len() == FLEET_EVENTS_KEPT {
-                kept.pop_front();
-            }
-            kept.push_back(FleetEvent { car: car.to_owned(), update: NodeUpdate { id, ..update }, pickup });
-            self.grown.notify_waiters();
+    /// Adds an event of a car.
+    pub(super) fn push(&self, car: &str, update: NodeUpdate, pickup: Option<Private<Cell>>) {
+        let pickup = match update.event {
+            // The connections and the offers of many cars would crowd out their requests.
+            NodeEvent::PeerUp { .. }
+            | NodeEvent::PeerDown { .. }
+            | NodeEvent::Market(Update::OfferPublished { .. } | Update::OfferWithdrawn { .. }) => return,
+            NodeEvent::Market(Update::Asked { .. }) => pickup,
+            _ => None,
+        };
+        let mut kept = self.kept();
+        let id = kept.back().map_or(0, |last| last.update.id) + 1;
+        if kept.len() == FLEET_EVENTS_KEPT {
+            kept.pop_front();
         }
+        kept.push_back(FleetEvent { car: car.to_owned(), update: NodeUpdate { id, ..update }, pickup });
+        self.grown.notify_waiters();
     }
 
     pub(super) fn page(&self, after: u64) -> FleetEventPage {

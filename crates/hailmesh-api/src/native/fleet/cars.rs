@@ -1,52 +1,80 @@
 //! The cars of a fleet.
 
+use std::sync::Arc;
+
 use axum::Json;
-use axum::extract::Extension;
+use axum::extract::{Extension, State};
 use futures::future::join_all;
-use hailmesh_account::{Account, Car, Error, Fleet};
+use hailmesh_account::{Account, Car, Error, Fleet, plate_key};
 use hailmesh_node::market::SideState;
 
+use super::Cars;
+use super::health::{CarHealth, shared_checks};
+use crate::app::App;
+use crate::auth::{Caller, Scope};
 use crate::http::extract::{Body, Params, PathParams};
-use crate::resources::offer::{change_offer, shown_profile};
-use crate::schemas::{CarJson, CarsJson, DoneJson, OfferQuery, Problem, ProfileJson};
+use crate::resources::offer::{OfferChange, change_offer, shown_profile};
+use crate::schemas::{CarJson, CarsJson, CheckJson, DoneJson, OfferQuery, Point, Problem, ProfileJson};
 
 /// Lists the cars in service.
 #[utoipa::path(get, path = "/v1/cars", tag = "cars", responses((status = 200, body = CarsJson)))]
-pub(super) async fn list(Extension(fleet): Extension<Fleet>) -> Json<CarsJson> {
-    let cars = fleet.cars();
-    let in_service = cars.iter().filter(|car| car.is_in_service());
-    Json(CarsJson { items: join_all(in_service.map(|car| car_json(car))).await })
+pub(super) async fn list(
+    State(app): State<App>,
+    Extension(fleet): Extension<Fleet>,
+    Extension(Caller(scope)): Extension<Caller>,
+) -> Result<Json<CarsJson>, Problem> {
+    let mut cars = fleet.cars();
+    cars.retain(|car| car.is_in_service());
+    Ok(Json(CarsJson { items: cars_json(&app, &fleet, &cars, scope).await? }))
 }
 
 /// Returns a car in service.
 #[utoipa::path(get, path = "/v1/cars/{car}", tag = "cars", params(("car" = String, Path, description = "Your name for the car")),
     responses((status = 200, body = CarJson), (status = 404, description = "No such car", body = Problem)))]
 pub(super) async fn show(
+    State(app): State<App>,
     Extension(fleet): Extension<Fleet>,
+    Extension(Caller(scope)): Extension<Caller>,
     PathParams(name): PathParams<String>,
 ) -> Result<Json<CarJson>, Problem> {
-    Ok(Json(car_json(&*fleet.car(&name)?).await))
+    Ok(Json(cars_json(&app, &fleet, &[fleet.car(&name)?], scope).await?.remove(0)))
 }
 
 /// Adds a car, or changes its offer.
 ///
 /// Missing fields stay unchanged, and follow the fleet's settings until the car is given its own. A new car is offered
 /// from its first fix. A car that is offline stays so, unless `online` is `true`. A retired car returns with its keys and
-/// its rides, and one that has failed is started again.
+/// its rides; with another plate it has no payee and no values of its own. One that has failed is started again.
 #[utoipa::path(put, path = "/v1/cars/{car}", tag = "cars", request_body = ProfileJson,
     params(("car" = String, Path, description = "Your name for the car"),
         ("online" = Option<bool>, Query, description = "`true` begins the car's shift. With `false`, a new car is offline"),
         ("sure" = Option<bool>, Query, description = "`true` confirms prices that are refused as a likely slip")),
     responses((status = 200, body = CarJson),
-        (status = 409, description = "The car has no prices, or no valid credential to go online", body = Problem)))]
+        (status = 409, description = "Another car has the plate, or the car has no prices, or no valid credential to go online", body = Problem)))]
 pub(super) async fn put(
+    State(app): State<App>,
     Extension(fleet): Extension<Fleet>,
+    Extension(Caller(scope)): Extension<Caller>,
     PathParams(name): PathParams<String>,
     Params(query): Params<OfferQuery>,
     body: Body<ProfileJson>,
 ) -> Result<Json<CarJson>, Problem> {
     let change = move |account: Account, is_new: bool| async move {
-        change_offer(&account, body, query.online == Some(true), query.sure == Some(true)).await?;
+        let plate = body
+            .over(&ProfileJson {
+                vehicle: shown_profile(&account).and_then(|it| it.vehicle),
+                ..ProfileJson::default()
+            })?
+            .vehicle;
+        let is_other = plate
+            .zip(account.offer())
+            .is_some_and(|(new, old)| plate_key(&new.plate) != plate_key(old.vehicle.plate.as_str()));
+        let change = OfferChange {
+            go_online: query.online == Some(true),
+            is_sure: query.sure == Some(true),
+            is_other_vehicle: is_new && is_other,
+        };
+        change_offer(&account, body, change).await?;
         match (account.chosen_offer().filter(|_| is_new), query.online) {
             (Some(_), Some(false)) => account.end_shift().await?,
             (Some(offer), None) => match account.change_offer(offer, true).await {
@@ -59,7 +87,7 @@ pub(super) async fn put(
         Ok::<_, Problem>(())
     };
     fleet.put_car(&name, change).await?;
-    Ok(Json(car_json(&*fleet.car(&name)?).await))
+    Ok(Json(cars_json(&app, &fleet, &[fleet.car(&name)?], scope).await?.remove(0)))
 }
 
 /// Retires a car that has no open ride. Its rides stay in the statement.
@@ -67,42 +95,64 @@ pub(super) async fn put(
     responses((status = 200, body = DoneJson), (status = 404, description = "No such car", body = Problem),
         (status = 409, description = "The car has an open ride", body = Problem)))]
 pub(super) async fn retire(
-    Extension(fleet): Extension<Fleet>,
+    Extension(cars): Extension<Cars>,
     PathParams(name): PathParams<String>,
 ) -> Result<Json<DoneJson>, Problem> {
-    fleet.retire_car(&name).await?;
+    cars.fleet.retire_car(&name).await?;
+    cars.leases.end(&name);
     Ok(Json(DoneJson {}))
 }
 
-async fn car_json(car: &Car) -> CarJson {
-    let running = match car.account() {
-        Ok(account) => running_car_json(&account).await.map_err(|error| error.to_string()),
-        Err(why) => Err(why),
-    };
-    let failed = |why| CarJson { state: "failed".to_owned(), problem: Some(why), ..CarJson::default() };
-    CarJson { car: car.name().to_owned(), ..running.unwrap_or_else(failed) }
+/// What keeps all cars from rides.
+pub(super) fn outage(checks: &[CheckJson]) -> Option<String> {
+    checks.iter().find(|check| check.result == "failed").map(|check| check.detail.clone())
 }
 
-async fn running_car_json(account: &Account) -> Result<CarJson, Error> {
-    let (node, fix) = (account.node(), account.last_fix().await);
-    let (status, rides) = (node.status().await?, node.rides().await?);
+async fn cars_json(
+    app: &App,
+    fleet: &Fleet,
+    cars: &[Arc<Car>],
+    scope: Scope,
+) -> Result<Vec<CarJson>, Problem> {
+    let outage = outage(&shared_checks(app, fleet).await?);
+    let json = async |car: &Arc<Car>| {
+        car_json(car, &CarHealth::of(fleet, car).await, outage.as_deref(), scope != Scope::Read).await
+    };
+    Ok(join_all(cars.iter().map(json)).await)
+}
+
+pub(super) async fn car_json(car: &Car, health: &CarHealth, outage: Option<&str>, reveal: bool) -> CarJson {
+    let failed = CarJson {
+        car: car.name().to_owned(),
+        state: "failed".to_owned(),
+        problem: health.problem.clone(),
+        ..CarJson::default()
+    };
+    let (Some(status), Ok(account)) = (&health.status, car.account()) else { return failed };
+    let fix = account.last_fix().await;
     let state = match status.snapshot.state {
-        SideState::Free if !fix.is_some_and(|fix| fix.is_fresh) => "paused",
+        _ if status.open_rides.is_none() => "failed",
+        SideState::Free if !status.is_positioned => "paused",
         state => state.name(),
     };
-    let flaw = node.coop_view().await?.flaw.map(|flaw| flaw.to_string());
-    let alone = (status.peers == 0).then(|| "it is connected to no other node".to_owned());
-    // A simulated car, whose journal is in memory, is reached without an address.
-    let is_hidden = status.addresses.is_empty() && status.listen.is_empty() && node.is_journal_durable();
-    let hidden = is_hidden.then(|| "no relay makes it reachable, and it has no port".to_owned());
-    let problem = status.snapshot.halted.map(str::to_owned).or(flaw).or(alone).or(hidden);
-    Ok(CarJson {
+    let alone = (status.snapshot.peers == 0).then_some("it is connected to no other node");
+    CarJson {
         state: state.to_owned(),
-        offered: status.snapshot.offer.is_some() && problem.is_none(),
-        problem,
+        offered: status.snapshot.offer.is_some() && !health.is_blocked && outage.or(alone).is_none(),
+        problem: outage.or(health.problem.as_deref()).or(alone).map(str::to_owned),
+        key: status.snapshot.key.map(|key| key.to_string()),
+        driver: account.driver_shift().ok().flatten().map(|shift| shift.driver),
+        position: fix.filter(|_| reveal).map(|fix| Point {
+            lat: fix.point.0.lat(),
+            lon: fix.point.0.lon(),
+            sure: false,
+        }),
         position_age_ms: fix.map(|fix| u64::try_from(fix.age.as_millis()).unwrap_or(u64::MAX)),
-        open_rides: rides.iter().filter(|ride| ride.state.is_open()).map(|it| it.ride.to_string()).collect(),
-        offer: shown_profile(account),
-        ..CarJson::default()
-    })
+        open_rides: status
+            .open_rides
+            .as_ref()
+            .map(|rides| rides.iter().rev().map(ToString::to_string).collect()),
+        offer: shown_profile(&account),
+        ..failed
+    }
 }

@@ -6,16 +6,30 @@ use axum::Json;
 use axum::extract::Extension;
 use futures::future::join_all;
 use hailmesh_account::Fleet;
-use serde_json::Value;
+use serde::Deserialize;
+use serde::de::IgnoredAny;
+use serde_json::value::RawValue;
 
-use crate::http::extract::Body;
-use crate::json::from_json::point;
+use crate::http::extract::{JsonBytes, parse};
+use crate::resources::trips::report_car;
 use crate::schemas::{Code, FixJson, Point, PositionsJson, Problem, RefusedFixJson, TakenPositionsJson};
 
 /// The longest body of `PUT /v1/positions`.
 pub const POSITIONS_BYTES_MAX: usize = 1 << 20;
 /// Maximum number of fixes in one call.
 const FIXES_MAX: usize = 5_000;
+
+/// The body, as [`PositionsJson`] describes it.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Items<T> {
+    items: T,
+}
+
+#[derive(Deserialize)]
+struct Named {
+    car: String,
+}
 
 /// Reports where cars are. A car is offered only while its last fix is fresh.
 ///
@@ -26,23 +40,31 @@ const FIXES_MAX: usize = 5_000;
 ))]
 pub(super) async fn put(
     Extension(fleet): Extension<Fleet>,
-    body: Result<Body<PositionsJson>, Problem>,
+    body: Result<JsonBytes, Problem>,
 ) -> Result<Json<TakenPositionsJson>, Problem> {
-    let Body(PositionsJson { items }, _) = body.map_err(|problem| match problem.code {
+    let JsonBytes(bytes) = body.map_err(|problem| match problem.code {
         Code::TooLarge => {
             Problem::new(problem.code, format!("this body may hold {POSITIONS_BYTES_MAX} bytes"))
         }
         _ => problem,
     })?;
+    let bytes = without_nan(&bytes);
+    if bytes.trim_ascii_start().starts_with(b"[") {
+        return Err(Problem::new(Code::BadBody, r#"body: a list: expected an object, {"items": [...]}"#));
+    }
+    // Counting allocates nothing, and the items then stay text until each is read.
+    let Items::<Vec<IgnoredAny>> { items } = parse(&bytes)?;
     if items.len() > FIXES_MAX {
         let detail = format!("items: expected at most {FIXES_MAX}, not {}", items.len());
         return Err(Problem::new(Code::BadValue, detail));
     }
+    let Items::<Vec<&RawValue>> { items } = parse(&bytes)?;
     fleet.health()?;
     // A car whose journal is slow delays no other.
-    let mut by_car: BTreeMap<Option<&str>, Vec<(u64, &Value)>> = BTreeMap::new();
+    let mut by_car: BTreeMap<Option<String>, Vec<(u64, &RawValue)>> = BTreeMap::new();
     for (index, item) in (0..).zip(&items) {
-        by_car.entry(item["car"].as_str()).or_default().push((index, item));
+        let named = serde_json::from_str::<Named>(item.get()).ok().filter(|_| item.get().starts_with('{'));
+        by_car.entry(named.map(|named| named.car)).or_default().push((index, item));
     }
     let reports = by_car.into_iter().map(|(car, fixes)| report_all(&fleet, car, fixes)).collect::<Vec<_>>();
     let mut refused = join_all(reports).await.concat();
@@ -50,23 +72,34 @@ pub(super) async fn put(
     Ok(Json(TakenPositionsJson { accepted: (items.len() - refused.len()) as u64, refused }))
 }
 
-async fn report_all(fleet: &Fleet, car: Option<&str>, fixes: Vec<(u64, &Value)>) -> Vec<RefusedFixJson> {
+async fn report_all(fleet: &Fleet, car: Option<String>, fixes: Vec<(u64, &RawValue)>) -> Vec<RefusedFixJson> {
     let mut refused = Vec::new();
     for (index, item) in fixes {
-        if let Err(Problem { code, detail, .. }) = report(fleet, item).await {
-            refused.push(RefusedFixJson { index, car: car.map(str::to_owned), code, detail });
+        if let Err(Problem { code, detail, .. }) = report(fleet, car.as_deref(), item).await {
+            refused.push(RefusedFixJson { index, car: car.clone(), code, detail });
         }
     }
     refused
 }
 
-async fn report(fleet: &Fleet, item: &Value) -> Result<(), Problem> {
-    if !item.is_object() {
+async fn report(fleet: &Fleet, car: Option<&str>, item: &RawValue) -> Result<(), Problem> {
+    if !item.get().starts_with('{') {
         return Err(Problem::new(Code::BadBody, "expected an object with car, lat and lon"));
     }
-    let FixJson { car, lat, lon, at_ms, sure } = serde_path_to_error::deserialize(item)
-        .map_err(|error| Problem::new(Code::BadBody, error.to_string()))?;
-    let account = fleet.account(&car)?;
-    let known = account.last_fix().await.filter(|fix| fix.is_fresh).map(|fix| fix.point.0);
-    Ok(account.report_fix(point(Point { lat, lon, sure }, known)?, at_ms).await?)
+    let read = serde_path_to_error::deserialize(&mut serde_json::Deserializer::from_str(item.get())).map_err(
+        |error| Problem::new(Code::BadBody, error.to_string().split(" at line ").next().unwrap_or_default()),
+    );
+    if read.is_err()
+        && let Some(account) = car.and_then(|car| fleet.account(car).ok())
+    {
+        account.note_refused_fix("it lacks a number, or has an unknown field").await;
+    }
+    let FixJson { car, lat, lon, at_ms, sure } = read?;
+    report_car(&fleet.account(&car)?, Point { lat, lon, sure }, at_ms.map(|at_ms| at_ms as u64)).await
+}
+
+/// Python writes a missing number as `NaN`, which is no JSON. As a text, it costs only its own item.
+fn without_nan(body: &[u8]) -> Vec<u8> {
+    let text = String::from_utf8_lossy(body);
+    text.replace(": NaN", r#": "NaN""#).replace(":NaN", r#":"NaN""#).into_bytes()
 }

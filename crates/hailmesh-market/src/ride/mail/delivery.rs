@@ -20,9 +20,9 @@ const MAIL_RELAYS_MAX: usize = 2 * KNOWN_RELAYS_MAX;
 /// How long a connected peer has to answer, beyond two round trips, before a statement goes by mail.
 const POST_DELAY: Duration = Duration::from_secs(1);
 /// How often a node fetches the mail of rides that are open, or have ended within [`RECENT_PERIOD`].
-const FETCH_INTERVAL: Duration = Duration::from_mins(1);
+pub const FETCH_INTERVAL: Duration = Duration::from_mins(1);
 /// How often it fetches that of all rides.
-const FETCH_ALL_INTERVAL: Duration = Duration::from_hours(1);
+pub const FETCH_ALL_INTERVAL: Duration = Duration::from_hours(1);
 /// Maximum number of FETCHes of one round. Each brings one letter, and the next round brings the rest.
 const FETCHES_PER_ROUND_MAX: usize = 1_024;
 /// The pause after an exchange with a relay has failed.
@@ -80,6 +80,12 @@ impl Rides {
             || agreement.role() == Role::Driver
                 && agreement.has_mail(now, MAIL_PERIOD)
                 && (agreement.open_claim().is_some() || self.outbox.holds_row_of(agreement.slot()))
+    }
+
+    /// Whether the other side may lack something that no relay holds for it.
+    pub(crate) fn awaits_post(&self, agreement: &Agreement) -> bool {
+        let mut letters = self.mail.relays.values().filter_map(|relay| relay.posted.get(&agreement.slot()));
+        self.is_undelivered(agreement) && !letters.any(|letter| letter.is_stored)
     }
 
     /// The rides whose mail is fetched, the newest first.
@@ -275,6 +281,12 @@ impl RidesMut<'_> {
             mail.relays.values_mut().for_each(|relay| relay.is_post_due = true);
             self.serve_mail_relays();
         }
+    }
+
+    /// Begins a round of all rides at each relay.
+    pub(crate) fn fetch_all_mail(&mut self) {
+        self.rides.mail.relays.values_mut().for_each(|relay| relay.begin_round(MAIL_PERIOD));
+        self.serve_mail_relays();
     }
 
     fn serve_mail_relays(&mut self) {

@@ -18,6 +18,7 @@ use hailmesh_wire::relays::GroupRelay;
 
 use crate::journal::SlotRef;
 
+pub use delivery::{FETCH_ALL_INTERVAL, FETCH_INTERVAL};
 pub use store::{
     MAILBOXES_MAX, MAILBOXES_PER_ORIGIN_MAX, MailAnswer, MailStore, StoredMessage, mailboxes_for,
 };
@@ -28,7 +29,7 @@ pub const MAIL_PERIOD: Duration = LETTER_LIFETIME.saturating_mul(2);
 pub const MAIL_RIDES_MAX: usize = 4_096;
 
 /// For so long after its end, the mail of a ride is fetched often.
-const RECENT_PERIOD: Duration = Duration::from_hours(24);
+pub const RECENT_PERIOD: Duration = Duration::from_hours(24);
 
 /// What a node remembers of its relays' mailboxes. After a restart it finds that out again.
 #[derive(Default)]
@@ -86,6 +87,14 @@ impl Mail {
     pub(crate) fn holds(&self, slot: SlotRef, statement: &StatementId) -> bool {
         let mut letters = self.relays.values().filter_map(|relay| relay.posted.get(&slot));
         letters.any(|letter| letter.is_stored && letter.statements.contains(statement))
+    }
+
+    /// Forgets what this node has posted and read of a ride.
+    pub(super) fn forget(&mut self, slot: &SlotRef) {
+        for relay in self.relays.values_mut() {
+            relay.posted.remove(slot);
+            relay.read.remove(slot);
+        }
     }
 
     /// The relays whose mail this node has not read since it last connected to them.

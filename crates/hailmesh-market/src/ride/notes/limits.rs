@@ -21,7 +21,7 @@ const BOARDING_ANSWERS_MAX: usize = 6;
 const fn weight(content: &NoteContent) -> usize {
     match content {
         NoteContent::Phrase(_) | NoteContent::Text(_) | NoteContent::PushToken(_) => 1,
-        NoteContent::BillsWithdrawn(_) => 1,
+        NoteContent::BillsWithdrawn(_) | NoteContent::Handover(_) => 1,
         NoteContent::Route(RouteNote::Stops(_) | RouteNote::Progress(_)) => 1,
         NoteContent::LiveLink(Some(_)) | NoteContent::Route(RouteNote::Places(_)) => 2,
         _ => 0,

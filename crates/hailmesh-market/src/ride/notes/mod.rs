@@ -23,7 +23,7 @@ use hailmesh_wire::{PaymentMethod, PhoneNumber, Phrase};
 
 use crate::journal::RideId;
 
-pub(crate) use notebook::Notebook;
+pub(crate) use notebook::{Notebook, SETTLING_WINDOW};
 pub use payments::MovementEntry;
 pub use site::{LiveView, PushView};
 pub(crate) use view::notes_of;

@@ -20,7 +20,7 @@ use crate::seeded_bug::ServiceBug;
 /// How long after the end of a ride notes still pass (P26.3).
 const WINDOW_AFTER_END: Duration = Duration::from_hours(24);
 /// How long after it payments and refunds still pass, while they settle an account. A transfer takes days.
-const SETTLING_WINDOW: Duration = Duration::from_hours(7 * 24);
+pub(crate) const SETTLING_WINDOW: Duration = Duration::from_hours(7 * 24);
 /// How long a note may be on its way after the last moment to sign it. The other side may be away just then, or may
 /// have learned of the end earlier, so that its own day is over sooner.
 const DELIVERY_TIME: Duration = Duration::from_hours(24);
@@ -277,6 +277,10 @@ impl Agreement {
             let signer = if entry.is_own { self.role() } else { self.other_role() };
             self.money.add(signer, entry.note.body().issued, &entry.content);
         }
+        self.is_fee_waived =
+            book.entries.iter().any(|entry| matches!(entry.content, NoteContent::Handover(_)));
+        let heard = book.entries.iter().filter(|entry| !entry.is_own && entry.content.is_message());
+        self.messages_heard = heard.count().try_into().unwrap_or(u8::MAX);
         self.riders_word = book.last(|entry| match entry.content {
             NoteContent::Passenger(state) => Some((state, entry.note.body().issued)),
             _ => None,

@@ -11,11 +11,9 @@ use super::request::estimate_trip;
 use super::rule::added_cost_ms;
 use super::search::Search;
 use super::standing::Standings;
-use super::wait::Wait;
 use crate::book::BookedDriver;
 use crate::codes::WaitsFor;
 use crate::context::Context;
-use crate::estimator::Estimator;
 use crate::journal::RideId;
 use crate::matching::{DECISION_PERIOD, Exclusion, Explain, GoingRate, TimeExtension, ride_length};
 use crate::order::RideOrder;
@@ -27,16 +25,11 @@ use crate::view::Choice;
 /// How much more than the best car a favourite may cost, in time and money together, milliseconds (P27.5).
 const FAVOURITE_MS: u64 = 300_000;
 
-/// The greatest factor by which a map without speeds may overestimate a drive.
-const ESTIMATE_ERROR_FACTOR_MAX: u32 = 3;
-
 /// What a rider knows from its earlier searches.
 #[derive(Default)]
 pub(crate) struct Experience {
     pub(super) tariffs: UsualTariffs,
     pub(super) standings: Standings,
-    /// The wait of the last search, and when that ended.
-    pub(super) last_wait: Option<(Wait, Timestamp)>,
 }
 
 /// A driver that could be asked.
@@ -265,7 +258,7 @@ impl Evaluation<'_> {
         if !ranked.iter().all(is_poor) {
             ranked.retain(|car| !is_poor(car));
         }
-        let is_hailed = coop.hailed_by(self.order).is_some();
+        let is_hailed = coop.hailed_by(self.order).is_some() || self.handed_fare().is_some();
         let is_named = |car: &Ranked| is_hailed || self.order.first.as_ref() == Some(car.booked.key());
         let dearest = ranked.iter().map(Ranked::cost).min().unwrap_or(0).saturating_add(FAVOURITE_MS);
         for car in &mut *ranked {
@@ -292,24 +285,6 @@ pub(super) fn longest_drive(
 ) -> Duration {
     let waited = search.map_or(Duration::ZERO, |search| Duration::between(search.started, now));
     ride_request.pickup_within.map_or(context.config().pickup_max, |within| within.saturating_sub(waited))
-}
-
-/// The longest useful drive by this node's estimate. Without the town's pace the estimate may be far off, so the
-/// driver's node decides (P5.16).
-pub(super) fn drive_to_ask_max(
-    context: &Context,
-    estimator: &Estimator,
-    now: Timestamp,
-    ride_request: &RideOrder,
-    search: Option<&Search>,
-) -> Duration {
-    let most = longest_drive(context, now, ride_request, search);
-    let is_unsure = search.is_some() && ride_request.pickup_within.is_some() && estimator.travel().learns();
-    if is_unsure && !estimator.knows_town_pace() {
-        most.saturating_mul(ESTIMATE_ERROR_FACTOR_MAX)
-    } else {
-        most
-    }
 }
 
 impl Search {
@@ -339,11 +314,15 @@ impl Rider {
     pub(crate) fn on_driver_heard(&self, shared: &mut RidesMut<'_>, ride: RideId, booked: &BookedDriver) {
         let now = shared.context.now();
         let Some(search) = self.searches.get(&ride) else { return };
-        let [least, drive] = search.drives.of(shared.view(), booked);
         if !self.is_shopping(ride) {
-            return self.on_nearer_heard(shared, ride, booked, drive);
+            return self.on_nearer_heard(shared, search, booked);
         }
-        if least > drive_to_ask_max(shared.context, shared.estimator, now, &search.order, Some(search)) {
+        let range = longest_drive(shared.context, now, &search.order, Some(search));
+        if search.drives.is_out_of_range(shared.view(), booked, range) {
+            return;
+        }
+        let [least, drive] = search.drives.of(shared.view(), booked);
+        if least > range {
             return;
         }
         let due = search.turn_with(shared.context, booked, drive);

@@ -15,7 +15,6 @@ use crate::peers::link::LinkState;
 use crate::rider::asked::{Asked, PendingAccept};
 use crate::rider::certificates::Certificates;
 use crate::rider::stage::Stage;
-use crate::rider::wait::Wait;
 use crate::trust::certificates::Level;
 
 const REQUEST: Question = Question::Request { limit: None };
@@ -136,20 +135,11 @@ impl Case {
     fn of(ranked: impl IntoIterator<Item = Ranked>) -> Self {
         let request = RideOrder { patience: seconds(600), ..RideOrder::new(pickup(), None) };
         let started = now() - seconds(10);
-        let wait = Wait::after(None, request.from, started);
         let ride = "01J00000000000000000000000".parse().unwrap();
         let key = SigningKey::from_bytes(&[0; 32]).verifying_key().into();
         let round_trip = Duration::from_millis(200);
         Self {
-            search: Search::new(
-                ride,
-                key,
-                request,
-                Certificates::default(),
-                wait,
-                &Timers::default(),
-                started,
-            ),
+            search: Search::new(ride, key, request, Certificates::default(), &Timers::default(), started),
             cars: Survey { ranked: ranked.into_iter().collect(), ..Survey::default() },
             link: LinkSnapshot {
                 state: LinkState::Clear,

@@ -1,6 +1,7 @@
 //! Who listens in an area (P15.2): a table spread over all public nodes, for those whose peers are all
 //! elsewhere. It holds nothing but the addresses of public nodes (Kademlia, provider records only).
 
+mod lazy;
 mod negotiated_stream;
 
 use std::borrow::Cow;
@@ -12,8 +13,8 @@ use std::time::Duration;
 use hailmesh_rt::time::Instant;
 use hailmesh_types::{Cell, Resolution};
 use hailmesh_wire::{NetworkId, Subject, Topic, prefixed};
-use libp2p::core::Endpoint;
 use libp2p::core::transport::PortUse;
+use libp2p::core::{ConnectedPoint, Endpoint};
 use libp2p::kad::store::{Error, RecordStore, Result as Stored};
 use libp2p::kad::{self, Mode, ProviderRecord, Record, RecordKey};
 use libp2p::swarm::dial_opts::DialOpts;
@@ -24,6 +25,7 @@ use libp2p::swarm::{
 use libp2p::{Multiaddr, PeerId, StreamProtocol};
 use prometheus_client::metrics::counter::Counter;
 
+use self::lazy::LazyKademlia;
 use crate::address::unproven::UnprovenDials;
 use crate::address::{self, Scope};
 use crate::saturation::{Limit, Saturation};
@@ -51,6 +53,7 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(15);
 const FIRST_CHECK_DELAY: Duration = Duration::from_secs(1);
 
 /// The share of the table that this node holds.
+#[derive(Clone)]
 pub(crate) struct Table {
     local: PeerId,
     own: HashMap<RecordKey, ProviderRecord>,
@@ -136,7 +139,7 @@ impl RecordStore for Table {
 
 /// The table and the questions to it, with bounds: strangers name the addresses that it dials.
 pub(crate) struct Areas {
-    inner: kad::Behaviour<Table>,
+    inner: LazyKademlia,
     dials: BTreeSet<ConnectionId>,
     unproven: UnprovenDials,
     schedules: BTreeMap<Cell, Schedule>,
@@ -153,17 +156,8 @@ struct Schedule {
 
 impl Areas {
     pub(crate) fn new(local: PeerId, refused: Counter, saturation: Saturation) -> Self {
-        let mut config = kad::Config::new(PROTOCOL);
-        config
-            .set_replication_factor(REPLICATION)
-            .set_query_timeout(QUERY_TIMEOUT)
-            .set_provider_record_ttl(Some(TTL))
-            .set_provider_publication_interval(Some(REPUBLISH_INTERVAL))
-            .set_kbucket_inserts(kad::BucketInserts::Manual)
-            .set_periodic_bootstrap_interval(None);
         let table = Table { local, own: HashMap::new(), others: HashMap::new(), refused, saturation };
-        let mut inner = kad::Behaviour::with_config(local, table, config);
-        inner.set_mode(Some(Mode::Client));
+        let inner = LazyKademlia::new(table);
         Self {
             inner,
             dials: BTreeSet::new(),
@@ -176,13 +170,13 @@ impl Areas {
 
     /// Others can dial this node, so it holds a share of the table.
     pub(crate) fn serve(&mut self) {
-        self.inner.set_mode(Some(Mode::Server));
+        self.inner.get().set_mode(Some(Mode::Server));
     }
 
     /// A peer that this node has dialled holds a share of the table.
     pub(crate) fn add(&mut self, peer: &PeerId, protocols: &[StreamProtocol], addr: &Multiaddr) {
         if protocols.contains(&PROTOCOL) && address::scope(addr) == Scope::Global {
-            self.inner.add_address(peer, addr.clone());
+            self.inner.add_address(*peer, addr.clone());
             self.has_peers = true;
         }
     }
@@ -201,7 +195,7 @@ impl Areas {
         let left: Vec<Cell> = self.schedules.keys().filter(|area| !here.contains(area)).copied().collect();
         for area in left {
             self.schedules.remove(&area);
-            self.inner.stop_providing(&key(network, area));
+            self.withdraw(network, area);
         }
         let is_due = |area: &Cell| {
             let first = Schedule { check_at: now + FIRST_CHECK_DELAY, search_from: now };
@@ -218,23 +212,24 @@ impl Areas {
     /// Searches for others in an area, unless it has lately. A node with a public address also announces itself there.
     pub(crate) fn search(&mut self, network: NetworkId, area: Cell, is_public: bool, now: Instant) {
         let key = key(network, area);
-        if is_public && !self.inner.store_mut().own.contains_key(&key) {
+        let inner = self.inner.get();
+        if is_public && !inner.store_mut().own.contains_key(&key) {
             // It fails only if the store does, and this one takes every own record.
-            let _query = self.inner.start_providing(key.clone());
+            let _query = inner.start_providing(key.clone());
         }
         if let Some(schedule) = self.schedules.get_mut(&area).filter(|it| it.search_from <= now) {
             schedule.search_from = now + LOOKUP_INTERVAL;
-            self.inner.get_providers(key);
+            inner.get_providers(key);
         }
     }
 
     /// Stops announcing this node in an area.
     pub(crate) fn withdraw(&mut self, network: NetworkId, area: Cell) {
-        self.inner.stop_providing(&key(network, area));
+        self.inner.started().into_iter().for_each(|inner| inner.stop_providing(&key(network, area)));
     }
 
     pub(crate) fn announced_count(&mut self) -> usize {
-        self.inner.store_mut().own.len()
+        self.inner.started().map_or(0, |inner| inner.store_mut().own.len())
     }
 
     /// A dial of a node that the table has named.
@@ -272,7 +267,8 @@ impl NetworkBehaviour for Areas {
         role: Endpoint,
     ) -> Result<Vec<Multiaddr>, ConnectionDenied> {
         let Some(peer) = peer.filter(|_| self.dials.remove(&connection)) else { return Ok(Vec::new()) };
-        let mut found = self.inner.handle_pending_outbound_connection(connection, Some(peer), addrs, role)?;
+        let mut found =
+            self.inner.get().handle_pending_outbound_connection(connection, Some(peer), addrs, role)?;
         let now = Instant::now();
         found.retain(|addr| {
             let (bare, _) = address::split_peer(addr);
@@ -289,7 +285,8 @@ impl NetworkBehaviour for Areas {
         local: &Multiaddr,
         remote: &Multiaddr,
     ) -> Result<THandler<Self>, ConnectionDenied> {
-        self.inner.handle_established_inbound_connection(connection, peer, local, remote).map(Negotiated)
+        let endpoint = ConnectedPoint::Listener { local_addr: local.clone(), send_back_addr: remote.clone() };
+        self.inner.handler(connection, peer, &endpoint).map(Negotiated)
     }
 
     fn handle_established_outbound_connection(
@@ -300,9 +297,9 @@ impl NetworkBehaviour for Areas {
         role: Endpoint,
         port: PortUse,
     ) -> Result<THandler<Self>, ConnectionDenied> {
-        let handler =
-            self.inner.handle_established_outbound_connection(connection, peer, remote, role, port)?;
-        Ok(Negotiated(handler))
+        let endpoint =
+            ConnectedPoint::Dialer { address: remote.clone(), role_override: role, port_use: port };
+        self.inner.handler(connection, peer, &endpoint).map(Negotiated)
     }
 
     fn on_swarm_event(&mut self, event: FromSwarm<'_>) {
@@ -319,20 +316,23 @@ impl NetworkBehaviour for Areas {
         connection: ConnectionId,
         event: THandlerOutEvent<Self>,
     ) {
-        self.inner.on_connection_handler_event(peer, connection, event);
+        if let Some(inner) = self.inner.started() {
+            inner.on_connection_handler_event(peer, connection, event);
+        }
     }
 
     fn poll(&mut self, context: &mut Context<'_>) -> Poll<ToSwarm<Self::ToSwarm, THandlerInEvent<Self>>> {
+        let Some(inner) = self.inner.started() else { return Poll::Pending };
         // libp2p refreshes every bucket whenever a small table grows, and so dials most of a town. Its first search for
         // this node's own key is enough.
-        for mut query in self.inner.iter_queries_mut() {
+        for mut query in inner.iter_queries_mut() {
             if let kad::QueryInfo::Bootstrap { remaining, .. } = query.info()
                 && (remaining.is_some() || *self.first_refresh.get_or_insert(query.id()) != query.id())
             {
                 query.finish();
             }
         }
-        let next = self.inner.poll(context);
+        let next = inner.poll(context);
         if let Poll::Ready(ToSwarm::Dial { opts }) = &next {
             self.dials.insert(opts.connection_id());
         }

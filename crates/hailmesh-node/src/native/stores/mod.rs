@@ -14,8 +14,7 @@ use std::sync::Arc;
 
 use hailmesh_store::orders::{ENDED_ORDERS_KEPT, OrderWrite};
 use hailmesh_store::{Error, FileId, Options, Store, StoreUrl};
-use hailmesh_types::{Hash, PublicKey};
-use serde_json::Value;
+use hailmesh_types::PublicKey;
 
 use self::commands::Deletion;
 pub use self::commands::{ClearedStore, StoreReport};
@@ -24,7 +23,8 @@ use self::record::{OWN_JOURNAL, Record, UsedStore};
 use super::home::{Home, ORDERS_FILE};
 use crate::clock::Clock;
 use crate::error::StartError;
-use crate::home_types::{ABSENT_MARK, Losses, MARK_BYTES, Mark, agree};
+use crate::feed_id::with_new_feed_id;
+use crate::home_types::{ABSENT_MARK, Losses, MARK_BYTES, Mark, agree, is_later};
 
 /// Stands in the home for the start mark once its keys are to be replaced. It agrees with no journal, so a start that is
 /// killed before it has replaced them leaves that to the next one.
@@ -40,6 +40,8 @@ enum Doubt {
     Copy,
     /// The journal and the home are not of the same run, or the journal lacks a write.
     Older,
+    /// The journal has had further starts since the last one that the home knows.
+    OlderHome,
 }
 
 /// The stores of one home and identity. The orders of [`StoreUrl::Memory`] are in [`ORDERS_FILE`].
@@ -135,6 +137,11 @@ impl Home {
                  since, run `hailmesh store adopt --home {home}`: the node then keeps its keys and its open rides. \
                  If it is a copy or a restored backup,"
             ),
+            Doubt::OlderHome => {
+                "this home is older than its journal, which another copy of the home has started since. Stop that \
+                 one, copy its home here, and run `hailmesh store adopt`. If it is lost for good,"
+                    .to_owned()
+            }
             Doubt::Older => {
                 "the journal is older than the node's last run, or the home is older than its journal. \
                              Put the newest files back. If they are lost for good,"
@@ -264,8 +271,11 @@ impl Stores<'_> {
         record: &Record,
     ) -> Result<Option<Doubt>, StartError> {
         let marks = self.home.start_marks()?;
-        let mut is_older =
-            *url != StoreUrl::Memory && marks != [GIVEN_UP_MARK] && !agree(store.start_mark().await?, &marks);
+        let of_journal = store.start_mark().await?;
+        let mut is_older = *url != StoreUrl::Memory && marks != [GIVEN_UP_MARK] && !agree(of_journal, &marks);
+        if is_older && is_later(of_journal, &marks) {
+            return Ok(Some(Doubt::OlderHome));
+        }
         if let Some((slot, id)) = LastRun::read(self.home)?.and_then(|last| last.statement) {
             is_older |= store.lacks_statement(slot, id).await?;
         }
@@ -341,14 +351,4 @@ impl Stores<'_> {
         let run = Run::new(self.home, last_run, record.missing_orders.iter().copied().collect())?;
         Ok((store.with_witness(Arc::new(run)), record.losses()))
     }
-}
-
-/// Gives the feed another id, because programs may have read entries under its present one that it lacks.
-async fn with_new_feed_id(store: &Store) -> Result<Option<OrderWrite>, StartError> {
-    let header = store.orders().await?.header.and_then(|body| serde_json::from_str::<Value>(&body).ok());
-    let Some(Value::Object(mut header)) = header else { return Ok(None) };
-    let mut id = [0; 32];
-    getrandom::fill(&mut id).map_err(|error| StartError::Random(error.to_string()))?;
-    header.insert("feed_id".to_owned(), Hash::from_bytes(id).to_string()[..32].into());
-    Ok(Some(OrderWrite::Header(Value::Object(header).to_string())))
 }

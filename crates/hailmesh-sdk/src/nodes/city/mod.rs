@@ -227,8 +227,13 @@ impl OpenCity {
                 state.nodes[number].running()
             });
             if let Some(running) = running {
-                let reported =
-                    async { running.account.report_fix(place, None).await.map_err(Error::of_account) };
+                let reported = async {
+                    running
+                        .account
+                        .report_fix(hailmesh_types::Place { point: place, sure: true }, None)
+                        .await
+                        .map_err(Error::of_account)
+                };
                 let _down = running.call(None, reported, |()| Vec::new()).await;
             }
         }

@@ -108,12 +108,16 @@ impl Host {
     }
 
     pub(super) fn take_break(&mut self, shared: &Shared, at_ms: u64) {
-        let (at, _) = self.driver().stop(shared, at_ms);
         let (least, most) = shared.settings.break_ms;
         let until_ms = match shared.shift_at(self.id, at_ms) {
             (true, _) => at_ms + u64::from(self.driver_draws(shared).between(least, most)),
             (false, start_ms) => start_ms,
         };
+        self.go_offline_until(shared, at_ms, until_ms);
+    }
+
+    pub(super) fn go_offline_until(&mut self, shared: &Shared, at_ms: u64, until_ms: u64) {
+        let (at, _) = self.driver().stop(shared, at_ms);
         let driver = self.driver();
         driver.task = Task::Break { at, until_ms };
         driver.next_ms = Some(until_ms);

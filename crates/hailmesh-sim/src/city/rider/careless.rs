@@ -43,7 +43,7 @@ impl Host {
     /// Some riders ask for the price of a short trip before they order theirs.
     pub(super) fn quote_other_trip(&mut self, shared: &Shared, at_ms: u64) -> Option<()> {
         let is_curious = Draws::of(shared.seed, 0x9407, self.id.into(), 0).chance(QUOTING_SHARE);
-        let own = self.order_at(shared, at_ms).filter(|_| is_curious && shared.options.everyday.is_some())?;
+        let own = self.trip_at(shared, at_ms).filter(|_| is_curious && shared.options.everyday.is_some())?;
         let corner = GeoPoint::from_degrees(own.from.0.lat() + QUOTED_TRIP_DEGREES, own.from.0.lon()).ok()?;
         let other = RideOrder { to: Some(Private(corner)), via: Vec::new(), allows_taximeter: false, ..own };
         self.market.as_mut()?.quote_order(self.clock.reads(at_ms), &other);

@@ -1,7 +1,8 @@
-//! A rider whose search outlasts a rise of the tariff. Its node takes no such car unasked, so the app offers one.
+//! Cars that a node does not take unasked, so that the app offers one: a dearer car after a rise of the tariff, and one
+//! with a taximeter after the loss of a fixed fare.
 
+use hailmesh_market::Action;
 use hailmesh_market::codes::WaitsFor;
-use hailmesh_market::{Action, RideId};
 use hailmesh_types::Money;
 use hailmesh_wire::RideState;
 
@@ -16,7 +17,7 @@ const OFFER_AGE_MAX_MS: u64 = 120_000;
 
 impl Host {
     /// The fare that the search names, if the tariff has changed since the first offers that a rider without a limit saw.
-    pub(super) fn dearer_fare(&self, shared: &Shared, at_ms: u64) -> Option<Money> {
+    fn dearer_fare(&self, shared: &Shared, at_ms: u64) -> Option<Money> {
         let Person::Rider(person) = &self.person else { return None };
         let WaitsFor::CarTooDear { sum, .. } = self.waits_for()? else { return None };
         let tariff_at =
@@ -27,23 +28,31 @@ impl Host {
         (has_no_limit && minutes.any(|ms| tariff_at(ms) != tariff_at(at_ms))).then_some(*sum)
     }
 
+    /// Whether the search names a car with a taximeter, which this rider would take.
+    fn is_offered_taximeter(&self, shared: &Shared) -> bool {
+        let Person::Rider(person) = &self.person else { return false };
+        matches!(self.waits_for(), Some(WaitsFor::TaximeterCar { .. }))
+            && shared.allows_taximeter(person.request)
+    }
+
     /// The rider begins to read such an offer.
     pub(in crate::city) fn notice_dearer_car(&mut self, shared: &Shared, at_ms: u64) {
-        if self.dearer_fare(shared, at_ms).is_some() {
-            let person = self.rider();
-            person.next_ms = Some(person.next_ms.unwrap_or(u64::MAX).min(at_ms + READING_MS));
+        if self.dearer_fare(shared, at_ms).is_some() || self.is_offered_taximeter(shared) {
+            self.rider().act_by(at_ms + READING_MS);
         }
     }
 
-    /// As the app does, the rider replaces the order by one with that fare as its limit. Beside a car, it only consents.
-    pub(super) fn take_dearer_car(&mut self, shared: &Shared, at_ms: u64, ride: RideId, fare: Money) {
-        self.rider().next_ms = Some(self.next_watch_ms(shared, at_ms));
-        let action = if self.ride(at_ms, ride).is_some_and(|view| view.state == RideState::Requested) {
+    /// As the app does, the rider replaces the order by one that allows that car. Beside a car, it only consents.
+    pub(super) fn take_offered_car(&mut self, shared: &Shared, at_ms: u64) -> Option<()> {
+        let ride = self.rider().ride?;
+        if !self.is_offered_taximeter(shared) {
+            let fare = self.dearer_fare(shared, at_ms)?;
+            if self.ride(at_ms, ride).is_none_or(|view| view.state != RideState::Requested) {
+                return self.execute(shared, at_ms, Action::AllowFare(ride, fare)).map(drop);
+            }
             self.rider().raised_limit = Some(fare);
-            Action::Cancel(ride)
-        } else {
-            Action::AllowFare(ride, fare)
-        };
-        self.execute(shared, at_ms, action);
+        }
+        self.replace_order(shared, at_ms, ride);
+        Some(())
     }
 }

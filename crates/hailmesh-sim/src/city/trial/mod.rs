@@ -359,6 +359,18 @@ pub fn measure_towns(seeds: Range<u64>, threads: usize) -> Result<TownTally, Run
     run_all(seeds, threads, &Trial::in_town)
 }
 
+/// Runs the same towns with cars that are one fleet, which hands rides from car to car.
+///
+/// # Errors
+/// As [`measure_towns`].
+pub fn measure_fleet_towns(seeds: Range<u64>, threads: usize) -> Result<TownTally, RunError> {
+    run_all(seeds, threads, &|seed| {
+        let mut trial = Trial::in_town(seed);
+        trial.options.everyday.iter_mut().for_each(|everyday| everyday.has_handovers = true);
+        trial
+    })
+}
+
 fn run_all(
     seeds: Range<u64>,
     threads: usize,

@@ -3,7 +3,6 @@
 use std::fmt;
 use std::sync::Arc;
 
-use hailmesh_market::Config;
 use hailmesh_types::{Currency, Tariff};
 
 use super::{RECOVERY_MS, Trial, faults, pick};
@@ -60,7 +59,6 @@ impl Trial {
             rider_lead_ms: *pick(draws, &[0, 5_000, 60_000]),
             breaks_per_h: *pick(draws, &[0.0, 0.5]),
             verify_receipts: true,
-            node: Config { hide_start: true, ..Config::default() },
             ..Settings::default()
         };
         settings.faults =
@@ -201,6 +199,7 @@ fn options(draws: &mut Draws, seed: u64, crowd: Option<Crowd>) -> Options {
         addresses: *pick(draws, &[None, None, Some(1), Some(3)]),
         outages: *pick(draws, &[0.0, 0.3]),
         crowd,
+        has_handovers: false,
         wrong_passengers: *pick(draws, &[0.0, 0.2]),
     };
     Options {

@@ -7,7 +7,6 @@
 
 mod address;
 mod pooler;
-mod shared;
 
 use std::future::Future;
 use std::hash::{BuildHasher as _, RandomState};
@@ -21,7 +20,6 @@ use sqlx::{
 };
 
 pub(crate) use self::address::tls;
-pub(crate) use self::shared::SharedPostgres;
 use crate::native::archive::Tables;
 use crate::native::migrations::{self, Migrations};
 use crate::native::sql::{

@@ -3,6 +3,8 @@
 //! Both take the same statements with `$1` placeholders, so the SQL is written once, on
 //! top of the small trait [`Connection`]: integers of 64 bits, byte strings, texts.
 
+mod cars;
+mod commit;
 mod contacts;
 pub(crate) mod first_release;
 mod format;
@@ -13,13 +15,15 @@ mod write;
 
 use std::future::Future;
 use std::ops::RangeInclusive;
+use std::path::Path;
 
-use hailmesh_market::journal::{Record, RideId, SlotRef};
+use hailmesh_market::journal::{Record, RideId, RideName, SlotRef};
 use hailmesh_types::{PeerKey, StatementId, Timestamp};
 use tokio::sync::{Mutex, MutexGuard};
 
+use crate::fleet::{CarDocument, Entries, EvictedRide};
 use crate::native::migrations::Migrations;
-use crate::orders::{OrderKey, OrderKeys, OrderWrite, StoredOrders};
+use crate::orders::{OrderKey, OrderKeys, StoredOrders};
 use crate::{CONTACTS_KEPT, Condition, EndedRides, Error, Inspection};
 pub(crate) use format::Format;
 pub(crate) use script::{OwnedValue, Script};
@@ -147,6 +151,11 @@ pub(crate) trait Backend: Send + Sync {
         false
     }
 
+    /// Writes a copy of the database to a new or empty file.
+    fn copy(&self, _: &mut Self::Connection, _: &Path) -> impl Future<Output = Result<(), Error>> + Send {
+        std::future::ready(Err(Error::no_copy(self.what())))
+    }
+
     /// Connects, takes the lock and brings the schema up to date. `first` is false when an
     /// earlier connection was lost: then the database must exist already. The journal of another identity is not migrated.
     fn connect(
@@ -178,6 +187,10 @@ pub(crate) struct Database<B: Backend> {
     backend: B,
     identity: [u8; 32],
     session: Mutex<Session<B::Connection>>,
+    /// The appends that the next commit takes.
+    waiting: parking_lot::Mutex<Vec<commit::Waiting>>,
+    /// Held by the caller that commits.
+    committing: Mutex<()>,
 }
 
 struct Session<C> {
@@ -215,7 +228,13 @@ impl<B: Backend> Database<B> {
             Ok(epoch) => {
                 let session =
                     Session { connection: Some(connection), epoch, in_transaction: false, closed: false };
-                Ok(Self { backend, identity, session: Mutex::new(session) })
+                Ok(Self {
+                    backend,
+                    identity,
+                    session: Mutex::new(session),
+                    waiting: Default::default(),
+                    committing: Mutex::default(),
+                })
             }
             Err(error) => {
                 connection.close().await;
@@ -224,29 +243,34 @@ impl<B: Backend> Database<B> {
         }
     }
 
-    pub(crate) async fn append(&self, batches: &[&[Record]], orders: &[OrderWrite]) -> Result<(), Error> {
-        let mut session = self.ready().await?;
-        let mut result = write::append_quickly(&mut session, batches, orders).await;
-        if matches!(result, Ok(false)) {
-            drop(session);
-            session = self.begin().await?;
-            result = write::append(&mut session, batches, orders).await.map(|()| true);
-        }
-        let result = result.map(drop);
-        let erased = batches.iter().any(|batch| batch.iter().any(|r| matches!(r, Record::KeyErased { .. })));
-        if erased
-            && result.is_ok()
-            && let Some(connection) = &mut session.connection
-            && let Err(error) = connection.wipe().await
-        {
-            // The key is removed from the journal; its traces go with the next checkpoint.
-            tracing::warn!(store = self.backend.what(), %error, "the log still has traces of an erased key");
-        }
-        self.settle(session, result).await
+    pub(crate) async fn load(&self, car: &str) -> Result<Vec<Record>, Error> {
+        retried!(self, |connection| read::load(connection, self.backend.what(), car))
     }
 
-    pub(crate) async fn load(&self) -> Result<Vec<Record>, Error> {
-        retried!(self, |connection| read::load(connection, self.backend.what()))
+    pub(crate) async fn documents(&self, car: &str, name: Option<&str>) -> Result<Vec<CarDocument>, Error> {
+        retried!(self, |connection| cars::documents(connection, self.backend.what(), car, name))
+    }
+
+    pub(crate) async fn named_ride(&self, car: &str, name: RideName) -> Result<Vec<Record>, Error> {
+        retried!(self, |connection| cars::named_ride(connection, self.backend.what(), car, name))
+    }
+
+    pub(crate) async fn evicted_rides(
+        &self,
+        ended: RangeInclusive<Timestamp>,
+        limit: usize,
+    ) -> Result<Vec<EvictedRide>, Error> {
+        retried!(self, |connection| cars::evicted_rides(connection, self.backend.what(), &ended, limit))
+    }
+
+    pub(crate) async fn fleet_entries(&self, wanted: Entries<'_>) -> Result<Vec<String>, Error> {
+        retried!(self, |connection| orders::fleet_entries(connection, self.backend.what(), wanted))
+    }
+
+    /// A failure keeps the connection and its lock, since it is most likely one of the other file.
+    pub(crate) async fn copy_to(&self, path: &Path) -> Result<(), Error> {
+        let mut session = self.ready().await?;
+        self.backend.copy(session.connection()?, path).await
     }
 
     pub(crate) async fn orders(&self) -> Result<StoredOrders, Error> {
@@ -267,45 +291,48 @@ impl<B: Backend> Database<B> {
 
     pub(crate) async fn ended(
         &self,
+        car: &str,
         before: Option<RideId>,
         limit: usize,
     ) -> Result<Vec<Vec<Record>>, Error> {
-        retried!(self, |connection| read::ended(connection, self.backend.what(), before, limit))
+        retried!(self, |connection| read::ended(connection, self.backend.what(), car, before, limit))
     }
 
     pub(crate) async fn requested(
         &self,
+        car: &str,
         requests: RangeInclusive<StatementId>,
         limit: usize,
     ) -> Result<Vec<RideId>, Error> {
-        retried!(self, |connection| read::requested(connection, self.backend.what(), &requests, limit))
+        retried!(self, |connection| read::requested(connection, self.backend.what(), car, &requests, limit))
     }
 
-    pub(crate) async fn ride(&self, ride: RideId) -> Result<Vec<Record>, Error> {
-        retried!(self, |connection| read::ride(connection, self.backend.what(), ride))
+    pub(crate) async fn ride(&self, car: &str, ride: RideId) -> Result<Vec<Record>, Error> {
+        retried!(self, |connection| read::ride(connection, self.backend.what(), car, ride))
     }
 
     pub(crate) async fn erase_contacts(
         &self,
+        car: &str,
         rides: EndedRides,
         spared: &[RideId],
     ) -> Result<Vec<RideId>, Error> {
         let what = self.backend.what();
         let mut session = self.begin().await?;
-        let applied = contacts::erase(session.connection()?, what, rides, spared).await;
+        let applied = contacts::erase(session.connection()?, what, car, rides, spared).await;
         let result = write::finish(&mut session, applied).await;
-        if let Ok(erased) = &result {
+        if let Ok((_, tables_with_traces)) = &result {
             let connection = session.connection()?;
             // The log is wiped in any case: a node may have been killed right after an erasure.
             let mut wiped = connection.wipe().await;
-            for table in contacts::tables_with_traces(!erased.is_empty()) {
+            for table in *tables_with_traces {
                 wiped = wiped.and(connection.vacuum(table).await);
             }
             if let Err(error) = wiped {
                 tracing::warn!(store = what, %error, "the files still have traces of erased contact details");
             }
         }
-        self.settle(session, result).await
+        self.settle(session, result).await.map(|(erased, _)| erased)
     }
 
     pub(crate) async fn contacts_spared_until(&self, now: Timestamp) -> Result<Timestamp, Error> {
@@ -348,8 +375,12 @@ impl<B: Backend> Database<B> {
         enough(self.backend.free_bytes(), bytes).map_err(|detail| self.unavailable(&detail))
     }
 
-    pub(crate) async fn check(&self) -> Result<(), Error> {
+    pub(crate) async fn check(&self, car: &str) -> Result<(), Error> {
         self.has_free(RESUME_FREE_BYTES_MIN)?;
+        // A fleet tries the journal out once for all its cars.
+        if !car.is_empty() {
+            return Ok(());
+        }
         let mut session = self.ready().await?;
         let result = write::try_out(session.connection()?).await;
         self.settle(session, result).await
@@ -465,7 +496,7 @@ pub(crate) async fn inspect<C: Connection>(
     if condition == Condition::Current {
         orders::load(connection, what).await?;
     }
-    Ok(Inspection { condition, records: read::load(connection, what).await? })
+    Ok(Inspection { condition, records: read::load(connection, what, "").await? })
 }
 
 /// Opens a journal for a new user: checks the identity and raises the opening count.

@@ -14,6 +14,7 @@ use hailmesh_wire::{Kind, Outcome};
 
 use super::{Cell, Connection, Row, Value};
 use crate::Error;
+use crate::fleet::FLEET_NODE;
 use crate::rows::{ERASED_KEYS_KEPT, End, Progress, SlotRow, Statement, role_from_code, state_from_name};
 
 /// `seq` of the slots to recover: live ones, the newest ended ones ($1 of them), the last one of every key that is
@@ -33,10 +34,18 @@ macro_rules! recovered {
     };
 }
 
-/// `seq` of the slots of the rides from $1 to $2.
+/// `seq` of the slots of the car $1 that are not evicted.
+macro_rules! loaded {
+    () => {
+        "SELECT seq FROM slots WHERE car = $1 AND car <> '' AND is_evicted = 0"
+    };
+}
+
+/// `seq` of the slots of the rides from $1 to $2, of a single node or of the car $3. Each finds its own index.
 macro_rules! of_rides {
     () => {
-        "SELECT seq FROM slots WHERE ride BETWEEN $1 AND $2"
+        "SELECT seq FROM slots WHERE $3 = '' AND ride BETWEEN $1 AND $2 \
+         UNION ALL SELECT seq FROM slots WHERE car = $3 AND car <> '' AND ride BETWEEN $1 AND $2"
     };
 }
 
@@ -93,34 +102,65 @@ struct Selection {
     steps: &'static str,
 }
 
-const RECOVERY_QUERIES: Selection = Selection {
-    slots: slots_sql!(recovered!()),
-    statements: statements_sql!(recovered!()),
-    secrets: secrets_sql!(recovered!()),
-    steps: steps_sql!(recovered!()),
+macro_rules! selection {
+    ($chosen:expr) => {
+        Selection {
+            slots: slots_sql!($chosen),
+            statements: statements_sql!($chosen),
+            secrets: secrets_sql!($chosen),
+            steps: steps_sql!($chosen),
+        }
+    };
+}
+
+const RIDE_QUERIES: Selection = selection!(of_rides!());
+
+/// The queries of a start. That for the keys has one more parameter than the slots': how many erased ones it gives.
+struct Recovery {
+    keys: &'static str,
+    sequences: &'static str,
+    slots: Selection,
+    outbox: &'static str,
+}
+
+/// These also read a journal that is not migrated yet.
+const OF_NODE: Recovery = Recovery {
+    keys: concat!(
+        "SELECT key, role, secret, cert, created, until, replaces_lost FROM keys WHERE secret IS NOT NULL \
+         OR key IN (SELECT key FROM slots WHERE seq IN (",
+        recovered!(),
+        ")) OR seq IN (SELECT seq FROM keys WHERE secret IS NULL ORDER BY seq DESC LIMIT $4) ORDER BY seq"
+    ),
+    sequences: "SELECT key, below FROM sequences ORDER BY key",
+    slots: selection!(recovered!()),
+    outbox: "SELECT key, lane, slot, statement, recipient, peer, bytes, due_at FROM outbox ORDER BY seq",
 };
 
-const RIDE_QUERIES: Selection = Selection {
-    slots: slots_sql!(of_rides!()),
-    statements: statements_sql!(of_rides!()),
-    secrets: secrets_sql!(of_rides!()),
-    steps: steps_sql!(of_rides!()),
+const OF_CAR: Recovery = Recovery {
+    keys: concat!(
+        "SELECT key, role, secret, cert, created, until, replaces_lost FROM keys WHERE car = $1 AND car <> '' \
+         AND (secret IS NOT NULL OR key IN (SELECT key FROM slots WHERE seq IN (",
+        loaded!(),
+        ")) OR seq IN (SELECT seq FROM keys WHERE car = $1 AND car <> '' AND secret IS NULL ORDER BY seq DESC LIMIT $2)) \
+         ORDER BY seq"
+    ),
+    sequences: "SELECT s.key, s.below FROM keys AS k JOIN sequences AS s ON s.key = k.key \
+        WHERE k.car = $1 AND k.car <> '' AND k.secret IS NOT NULL",
+    slots: selection!(loaded!()),
+    outbox: "SELECT key, lane, slot, statement, recipient, peer, bytes, due_at FROM outbox AS o \
+        WHERE car = $1 AND car <> '' AND NOT EXISTS \
+        (SELECT 1 FROM slots WHERE key = o.key AND lane = o.lane AND slot = o.slot AND is_evicted = 1) ORDER BY seq",
 };
 
-const KEYS_QUERY: &str = concat!(
-    "SELECT key, role, secret, cert, created, until, replaces_lost FROM keys WHERE secret IS NOT NULL \
-     OR key IN (SELECT key FROM slots WHERE seq IN (",
-    recovered!(),
-    ")) OR seq IN (SELECT seq FROM keys WHERE secret IS NULL ORDER BY seq DESC LIMIT $4) ORDER BY seq"
-);
-
-/// Everything that a marketplace needs, in the order of [`Record`].
-pub(super) async fn load<C: Connection>(c: &mut C, what: &str) -> Result<Vec<Record>, Error> {
+/// Everything that a marketplace needs, in the order of [`Record`]. Of a fleet, only its own node gets the bans.
+pub(super) async fn load<C: Connection>(c: &mut C, what: &str, car: &str) -> Result<Vec<Record>, Error> {
     let mut records = Vec::new();
     let mut given_back = std::collections::BTreeSet::new();
-    let kept =
-        [ENDED_SLOTS_KEPT, MAIL_RIDES_MAX, MAIL_PERIOD.as_millis() as usize, ERASED_KEYS_KEPT].map(count);
-    for row in c.fetch(KEYS_QUERY, &kept).await? {
+    let of_node = [ENDED_SLOTS_KEPT, MAIL_RIDES_MAX, MAIL_PERIOD.as_millis() as usize].map(count);
+    let of_car = [car.into()];
+    let (queries, chosen, owner) =
+        if car.is_empty() { (&OF_NODE, &of_node[..], &[][..]) } else { (&OF_CAR, &of_car[..], &of_car[..]) };
+    for row in c.fetch(queries.keys, &[chosen, &[count(ERASED_KEYS_KEPT)]].concat()).await? {
         let mut columns = Columns::new(what, "keys", row);
         let key = columns.public_key()?;
         let role = columns.role()?;
@@ -140,27 +180,21 @@ pub(super) async fn load<C: Connection>(c: &mut C, what: &str) -> Result<Vec<Rec
         }
         given_back.insert(key);
     }
-    for row in c.fetch("SELECT key, below FROM sequences ORDER BY key", &[]).await? {
+    for row in c.fetch(queries.sequences, owner).await? {
         let mut columns = Columns::new(what, "sequences", row);
         let (key, below) = (columns.public_key()?, columns.number()?);
         if given_back.contains(&key) {
             records.push(Record::SeqReserved { key, below });
         }
     }
-    for slot in slots(c, what, &RECOVERY_QUERIES, &kept[..3]).await?.into_values() {
+    for slot in slots(c, what, &queries.slots, chosen).await?.into_values() {
         slot.records(&mut records);
     }
-    let outbox = "SELECT key, lane, slot, statement, recipient, peer, bytes, due_at FROM outbox ORDER BY seq";
-    for row in c.fetch(outbox, &[]).await? {
-        let mut columns = Columns::new(what, "outbox", row);
-        records.push(Record::OutboxPut {
-            slot: columns.slot()?,
-            statement: columns.statement_id()?,
-            to: columns.public_key()?,
-            peer: PeerKey::from_bytes(columns.array()?),
-            bytes: columns.bytes()?.into(),
-            at: columns.time()?,
-        });
+    for row in c.fetch(queries.outbox, owner).await? {
+        records.push(outbox_row(what, row)?);
+    }
+    if !car.is_empty() && car != FLEET_NODE {
+        return Ok(records);
     }
     for row in c.fetch("SELECT accused, kind, bytes, found_at FROM evidence ORDER BY seq", &[]).await? {
         let mut columns = Columns::new(what, "evidence", row);
@@ -179,22 +213,40 @@ pub(super) async fn load<C: Connection>(c: &mut C, what: &str) -> Result<Vec<Rec
     Ok(records)
 }
 
+pub(super) fn outbox_row(what: &str, row: Row) -> Result<Record, Error> {
+    let mut columns = Columns::new(what, "outbox", row);
+    Ok(Record::OutboxPut {
+        slot: columns.slot()?,
+        statement: columns.statement_id()?,
+        to: columns.public_key()?,
+        peer: PeerKey::from_bytes(columns.array()?),
+        bytes: columns.bytes()?.into(),
+        at: columns.time()?,
+    })
+}
+
 /// Rides that have ended, newest first.
 pub(super) async fn ended<C: Connection>(
     c: &mut C,
     what: &str,
+    car: &str,
     before: Option<RideId>,
     limit: usize,
 ) -> Result<Vec<Vec<Record>>, Error> {
     let before = before.map_or([0xff; 16], RideId::to_bytes);
-    let rides = c
-        .fetch(
-            "SELECT DISTINCT s.ride FROM slots AS s WHERE s.ride < $1 AND NOT EXISTS \
-             (SELECT 1 FROM slots AS live WHERE live.ride = s.ride AND live.outcome IS NULL) \
-             ORDER BY s.ride DESC LIMIT $2",
-            &[(&before).into(), count(limit)],
-        )
-        .await?;
+    macro_rules! newest {
+        ($own:literal) => {
+            concat!(
+                "SELECT DISTINCT s.ride FROM slots AS s WHERE ",
+                $own,
+                " AND s.ride < $1 AND NOT EXISTS \
+                 (SELECT 1 FROM slots AS live WHERE live.ride = s.ride AND live.outcome IS NULL) \
+                 ORDER BY s.ride DESC LIMIT $2"
+            )
+        };
+    }
+    let sql = if car.is_empty() { newest!("$3 = ''") } else { newest!("s.car = $3 AND s.car <> ''") };
+    let rides = c.fetch(sql, &[(&before).into(), count(limit), car.into()]).await?;
     let rides = rides
         .into_iter()
         .map(|row| Columns::new(what, "slots", row).array::<16>())
@@ -203,7 +255,9 @@ pub(super) async fn ended<C: Connection>(
         return Ok(Vec::new());
     };
     let mut found: BTreeMap<[u8; 16], Vec<Record>> = rides.iter().map(|ride| (*ride, Vec::new())).collect();
-    for slot in slots(c, what, &RIDE_QUERIES, &[oldest.into(), newest.into()]).await?.into_values() {
+    for slot in
+        slots(c, what, &RIDE_QUERIES, &[oldest.into(), newest.into(), car.into()]).await?.into_values()
+    {
         // A ride in between may not have ended.
         if let Some(records) = found.get_mut(&slot.bound.ride.to_bytes()) {
             slot.records(records);
@@ -216,23 +270,34 @@ pub(super) async fn ended<C: Connection>(
 pub(super) async fn requested<C: Connection>(
     c: &mut C,
     what: &str,
+    car: &str,
     requests: &RangeInclusive<StatementId>,
     limit: usize,
 ) -> Result<Vec<RideId>, Error> {
     // The inner query keeps the planner from walking the index of rides for the sake of the order.
-    let query = "SELECT DISTINCT ride FROM slots WHERE seq IN (SELECT seq FROM slots WHERE request BETWEEN $1 AND $2) \
+    let query = "SELECT DISTINCT ride FROM slots WHERE seq IN (SELECT seq FROM slots WHERE request BETWEEN $1 AND $2 AND car = $4) \
                  ORDER BY ride DESC LIMIT $3";
     let rows = c
-        .fetch(query, &[requests.start().as_bytes().into(), requests.end().as_bytes().into(), count(limit)])
+        .fetch(
+            query,
+            &[requests.start().as_bytes().into(), requests.end().as_bytes().into(), count(limit), car.into()],
+        )
         .await?;
     rows.into_iter().map(|row| Columns::new(what, "slots", row).array().map(RideId::from_bytes)).collect()
 }
 
 /// All slots of one ride.
-pub(super) async fn ride<C: Connection>(c: &mut C, what: &str, ride: RideId) -> Result<Vec<Record>, Error> {
+pub(super) async fn ride<C: Connection>(
+    c: &mut C,
+    what: &str,
+    car: &str,
+    ride: RideId,
+) -> Result<Vec<Record>, Error> {
     let ride = ride.to_bytes();
     let mut records = Vec::new();
-    for slot in slots(c, what, &RIDE_QUERIES, &[(&ride).into(), (&ride).into()]).await?.into_values() {
+    for slot in
+        slots(c, what, &RIDE_QUERIES, &[(&ride).into(), (&ride).into(), car.into()]).await?.into_values()
+    {
         slot.records(&mut records);
     }
     Ok(records)
@@ -352,7 +417,7 @@ fn slot(columns: &mut Columns<'_>) -> Result<SlotRow, Error> {
     Ok(row)
 }
 
-fn count(kept: usize) -> Value<'static> {
+pub(super) fn count(kept: usize) -> Value<'static> {
     i64::try_from(kept).unwrap_or(i64::MAX).into()
 }
 
@@ -417,7 +482,7 @@ impl<'a> Columns<'a> {
         self.array().map(StatementId::from_bytes)
     }
 
-    fn time(&mut self) -> Result<Timestamp, Error> {
+    pub(super) fn time(&mut self) -> Result<Timestamp, Error> {
         Timestamp::from_millis(self.number()?).map_err(|error| self.bad(error))
     }
 

@@ -14,18 +14,23 @@ use crate::rows::{BANS_KEPT, EVIDENCE_KEPT, End, PEERS_KEPT, Progress, Statement
 /// Maximum number of changes of orders in a script. A longer script is rarely repeated, and slow to prepare.
 const SCRIPTED_ORDER_WRITES_MAX: usize = 8;
 
-/// Stores all batches as one script, if that is faster. Returns false if a record is stored
+/// What one caller wants stored.
+pub(super) struct Append {
+    /// Empty for a single node.
+    pub(super) car: String,
+    pub(super) records: Vec<Record>,
+    pub(super) orders: Vec<OrderWrite>,
+}
+
+/// Stores a single append as one script, if that is faster. Returns false if a record is stored
 /// already or refused; then [`append`] has to decide, and gives the reason.
 pub(super) async fn append_quickly<C: Connection>(
     session: &mut Session<C>,
-    batches: &[&[Record]],
-    orders: &[OrderWrite],
+    appends: &[Append],
 ) -> Result<bool, Error> {
     let mut script = Script::default();
-    if !C::SCRIPTS
-        || orders.len() > SCRIPTED_ORDER_WRITES_MAX
-        || apply_all(&mut script, batches, orders).await.is_err()
-    {
+    let is_short = matches!(appends, [only] if only.orders.len() <= SCRIPTED_ORDER_WRITES_MAX);
+    if !C::SCRIPTS || !is_short || apply_all(&mut script, appends).await.is_err() {
         return Ok(false);
     }
     session.in_transaction = true;
@@ -39,13 +44,9 @@ pub(super) async fn append_quickly<C: Connection>(
     result
 }
 
-/// Stores all batches in the current transaction, and ends it.
-pub(super) async fn append<C: Connection>(
-    session: &mut Session<C>,
-    batches: &[&[Record]],
-    orders: &[OrderWrite],
-) -> Result<(), Error> {
-    let applied = apply_all(session.connection()?, batches, orders).await;
+/// Stores all appends in the current transaction, and ends it.
+pub(super) async fn append<C: Connection>(session: &mut Session<C>, appends: &[Append]) -> Result<(), Error> {
+    let applied = apply_all(session.connection()?, appends).await;
     finish(session, applied).await
 }
 
@@ -105,22 +106,23 @@ pub(super) async fn try_out<C: Connection>(c: &mut C) -> Result<(), Error> {
     c.execute("DELETE FROM meta WHERE name = 'trial'", &[]).await.map(drop)
 }
 
-async fn apply_all<C: Execute>(c: &mut C, batches: &[&[Record]], orders: &[OrderWrite]) -> Result<(), Error> {
+async fn apply_all<C: Execute>(c: &mut C, appends: &[Append]) -> Result<(), Error> {
     // Plain loops: with an iterator adapter the future would not be `Send`.
-    for batch in batches {
-        for record in *batch {
-            apply(c, record).await.map_err(|error| error.about(|| describe(record)))?;
+    for Append { car, records, orders } in appends {
+        for record in records {
+            apply(c, car, record).await.map_err(|error| error.about(|| describe(record)))?;
         }
+        for write in orders {
+            super::orders::apply(c, car, write).await?;
+        }
+        forget_old(c, records).await?;
     }
-    for write in orders {
-        super::orders::apply(c, write).await?;
-    }
-    forget_old(c, batches).await
+    Ok(())
 }
 
 /// Limits the tables that other parties can fill (P20).
-async fn forget_old<C: Execute>(c: &mut C, batches: &[&[Record]]) -> Result<(), Error> {
-    let any = |kind: fn(&Record) -> bool| batches.iter().any(|batch| batch.iter().any(kind));
+async fn forget_old<C: Execute>(c: &mut C, records: &[Record]) -> Result<(), Error> {
+    let any = |kind: fn(&Record) -> bool| records.iter().any(kind);
     let (evidence, bans) = (
         any(|record| matches!(record, Record::Evidence { .. })),
         any(|record| matches!(record, Record::Ban { .. })),
@@ -138,12 +140,12 @@ async fn forget_old<C: Execute>(c: &mut C, batches: &[&[Record]]) -> Result<(), 
     Ok(())
 }
 
-async fn apply<C: Execute>(c: &mut C, record: &Record) -> Result<(), Error> {
+async fn apply<C: Execute>(c: &mut C, car: &str, record: &Record) -> Result<(), Error> {
     match record {
-        Record::Key(key) => put_key(c, key).await,
+        Record::Key(key) => put_key(c, car, key).await,
         Record::KeyErased { key } => erase_key(c, key).await,
         Record::SeqReserved { key, below } => reserve(c, key, *below).await,
-        Record::Bound(bound) => bind(c, bound).await,
+        Record::Bound(bound) => bind(c, car, bound).await,
         Record::Peer { slot, peer } => redirect(c, slot, peer).await,
         Record::Firm { slot, at } => firm(c, slot, *at).await,
         Record::Progress { slot, phase, wrong_codes, at } => {
@@ -159,7 +161,7 @@ async fn apply<C: Execute>(c: &mut C, record: &Record) -> Result<(), Error> {
             put_secret(c, slot, i64::from(*purpose as u8), bytes.expose()).await
         }
         Record::OutboxPut { slot, statement, to, peer, bytes, at } => {
-            put_outbox(c, slot, statement, [to.as_bytes(), peer.as_bytes()], bytes, *at).await
+            put_outbox(c, car, slot, statement, [to.as_bytes(), peer.as_bytes()], bytes, *at).await
         }
         Record::OutboxDone { statement } => c
             .execute("DELETE FROM outbox WHERE statement = $1", &[statement.as_bytes().into()])
@@ -170,15 +172,15 @@ async fn apply<C: Execute>(c: &mut C, record: &Record) -> Result<(), Error> {
     }
 }
 
-async fn put_key<C: Execute>(c: &mut C, record: &KeyRecord) -> Result<(), Error> {
+async fn put_key<C: Execute>(c: &mut C, car: &str, record: &KeyRecord) -> Result<(), Error> {
     // The same key may be stored again with a newer certificate, but never after its
     // erasure.
     let changed = c
         .execute(
-            "INSERT INTO keys (key, seq, role, secret, cert, created, until, replaces_lost) \
-             VALUES ($1, (SELECT COALESCE(MAX(seq), 0) + 1 FROM keys), $2, $3, $4, $5, $6, $7) \
+            "INSERT INTO keys (key, seq, role, secret, cert, created, until, replaces_lost, car) \
+             VALUES ($1, (SELECT COALESCE(MAX(seq), 0) + 1 FROM keys), $2, $3, $4, $5, $6, $7, $8) \
              ON CONFLICT (key) DO UPDATE SET cert = excluded.cert, until = excluded.until \
-             WHERE keys.secret = excluded.secret AND keys.role = excluded.role \
+             WHERE keys.secret = excluded.secret AND keys.role = excluded.role AND keys.car = excluded.car \
              AND keys.created = excluded.created AND keys.replaces_lost = excluded.replaces_lost",
             &[
                 record.key.as_bytes().into(),
@@ -188,6 +190,7 @@ async fn put_key<C: Execute>(c: &mut C, record: &KeyRecord) -> Result<(), Error>
                 ms(record.created),
                 ms(record.until),
                 i64::from(record.replaces_lost).into(),
+                car.into(),
             ],
         )
         .await?;
@@ -209,13 +212,13 @@ async fn reserve<C: Execute>(c: &mut C, key: &PublicKey, below: u64) -> Result<(
     .map(drop)
 }
 
-async fn bind<C: Execute>(c: &mut C, bound: &Bound) -> Result<(), Error> {
+async fn bind<C: Execute>(c: &mut C, car: &str, bound: &Bound) -> Result<(), Error> {
     let [key, lane, slot] = name(&bound.slot)?;
     c.execute(
         "INSERT INTO slots (key, lane, slot, seq, role, ride, counterparty, peer, request, accept, \
-         agreement, fare, currency, bound_at, deadline) \
+         agreement, fare, currency, bound_at, deadline, car) \
          VALUES ($1, $2, $3, (SELECT COALESCE(MAX(seq), 0) + 1 FROM slots), $4, $5, $6, $7, $8, $9, \
-         $10, $11, $12, $13, $14)",
+         $10, $11, $12, $13, $14, $15)",
         &[
             key,
             lane,
@@ -231,6 +234,7 @@ async fn bind<C: Execute>(c: &mut C, bound: &Bound) -> Result<(), Error> {
             bound.currency.as_str().into(),
             ms(bound.at),
             ms(bound.deadline),
+            car.into(),
         ],
     )
     .await
@@ -377,6 +381,7 @@ async fn put_secret<C: Execute>(c: &mut C, slot: &SlotRef, purpose: i64, bytes: 
 
 async fn put_outbox<C: Execute>(
     c: &mut C,
+    car: &str,
     slot: &SlotRef,
     statement: &StatementId,
     [to, peer]: [&[u8; 32]; 2],
@@ -384,14 +389,29 @@ async fn put_outbox<C: Execute>(
     at: Timestamp,
 ) -> Result<(), Error> {
     let [key, lane, number] = name(slot)?;
-    let changed = c
-        .execute(
-            "INSERT INTO outbox (statement, seq, key, lane, slot, recipient, peer, bytes, due_at) \
-             VALUES ($1, (SELECT COALESCE(MAX(seq), 0) + 1 FROM outbox), $2, $3, $4, $5, $6, $7, $8) \
-             ON CONFLICT (statement) DO NOTHING",
-            &[statement.as_bytes().into(), key, lane, number, to.into(), peer.into(), bytes.into(), ms(at)],
-        )
-        .await?;
+    macro_rules! insert {
+        ($own_rows:literal) => {
+            concat!(
+                "INSERT INTO outbox (statement, seq, key, lane, slot, recipient, peer, bytes, due_at, car) \
+                 VALUES ($1, (SELECT COALESCE(MAX(seq), 0) + 1 FROM outbox",
+                $own_rows,
+                "), $2, $3, $4, $5, $6, $7, $8, $9) ON CONFLICT (statement) DO NOTHING"
+            )
+        };
+    }
+    let sql = if car.is_empty() { insert!("") } else { insert!(" WHERE car = $9 AND car <> ''") };
+    let values = [
+        statement.as_bytes().into(),
+        key,
+        lane,
+        number,
+        to.into(),
+        peer.into(),
+        bytes.into(),
+        ms(at),
+        car.into(),
+    ];
+    let changed = c.execute(sql, &values).await?;
     if changed > 0 {
         return Ok(());
     }
@@ -454,7 +474,7 @@ pub(super) fn name(slot: &SlotRef) -> Result<[Value<'_>; 3], Error> {
     Ok([slot.key.as_bytes().into(), i64::from(slot.lane).into(), int(slot.slot)?.into()])
 }
 
-fn ms(at: Timestamp) -> Value<'static> {
+pub(super) fn ms(at: Timestamp) -> Value<'static> {
     at.as_millis().cast_signed().into()
 }
 

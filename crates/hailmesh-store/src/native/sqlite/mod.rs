@@ -256,6 +256,22 @@ impl Backend for Sqlite {
         self.opened.get().is_some_and(|opened| *opened != FileId::at(&self.path))
     }
 
+    async fn copy(&self, file: &mut File, path: &Path) -> Result<(), Error> {
+        let what = format!("the copy {}", path.display());
+        let unavailable = |detail: String| Error::Unavailable { what: what.clone(), detail };
+        // Absolute, because SQLite reads some relative names as URLs.
+        let path = std::path::absolute(path).map_err(|error| unavailable(error.to_string()))?;
+        let name = path.to_str().ok_or_else(|| unavailable("the path is not UTF-8".to_owned()))?;
+        // SQLite would create a file that everyone can read. It refuses one that has content.
+        if let Err(error) = make_file(&path)
+            && error.kind() != io::ErrorKind::AlreadyExists
+        {
+            return Err(unavailable(error.to_string()));
+        }
+        let copied = bind("VACUUM INTO $1", &[name.into()]).execute(&mut file.connection).await;
+        copied.map(drop).map_err(|error| unavailable(error.to_string()))
+    }
+
     async fn connect(&self, first: bool, identity: &[u8; 32]) -> Result<File, Error> {
         let mut bytes = self.size()?;
         if bytes.is_none() && first && self.creates {
@@ -574,6 +590,22 @@ mod tests {
         ] {
             assert_eq!(file.fetch(pragma, &[]).await, Ok(expected), "{pragma}");
         }
+        file.close().await;
+    }
+
+    #[tokio::test]
+    async fn a_copy_of_an_open_journal_is_a_journal_and_replaces_no_file() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let journal = Sqlite::new(&folder.path().join("x.db"), None).expect("a path");
+        let mut file = journal.connect(true, &[0; 32]).await.expect("opened");
+        file.execute("INSERT INTO feed (number, body) VALUES (7, '{}')", &[]).await.expect("written");
+        let path = folder.path().join("copy.db");
+        journal.copy(&mut file, &path).await.expect("copied");
+        assert_matches!(journal.copy(&mut file, &path).await, Err(Error::Unavailable { .. }));
+        file.close().await;
+        let copy = Sqlite::new(&path, None).expect("a path");
+        let mut file = copy.connect(true, &[0; 32]).await.expect("opened");
+        assert_eq!(file.fetch("SELECT number FROM feed", &[]).await, Ok(vec![vec![Cell::Int(7)]]));
         file.close().await;
     }
 

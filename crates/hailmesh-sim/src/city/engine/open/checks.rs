@@ -13,7 +13,7 @@ use crate::start_time::WARM_UP_MS;
 const LOST_CAR_DELAY: Duration = Duration::from_mins(1);
 /// An order whose cars fail in a row backs off exponentially between these times, milliseconds.
 const BACKOFF_MIN_MS: u64 = 10_000;
-const BACKOFF_MAX_MS: u64 = 300_000;
+const BACKOFF_MAX_MS: u64 = 20_000;
 
 /// What the checks have found so far. Times count from the opening.
 #[derive(Debug, Clone)]

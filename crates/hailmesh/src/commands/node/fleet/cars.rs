@@ -1,59 +1,56 @@
-//! Starts the cars of `hailmesh fleet`, each as `hailmesh driver` would in the car's own home.
+//! Starts the cars of `hailmesh fleet`, each with the setup of `hailmesh driver`.
 
-use std::path::PathBuf;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use hailmesh_account::{Account, CarHost, Joined, SharedMap, folder};
+use hailmesh_account::{Account, CARS_MAX, COSTLY_CARS_MAX, CarData, CarHost, Joined, SharedMap};
 use hailmesh_market::Role;
 use hailmesh_node::config::{Loaded, SettingSource, Settings};
-use hailmesh_node::home::Home;
-use hailmesh_node::keys::IdentityKey;
-use hailmesh_node::{Node, NodeConfig, StartOptions};
-use prometheus_client::registry::Registry;
+use hailmesh_node::{FleetNode, StartOptions};
+use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
 use crate::commands::joined;
 use crate::commands::node::setup;
-use crate::fleet_home;
 
 pub(super) struct Cars {
-    /// The fleet's.
-    pub(super) home: PathBuf,
+    pub(super) fleet: FleetNode,
     /// Those of every car, before its own offer.
     pub(super) settings: Settings,
     pub(super) loaded: Loaded,
+    /// What `loaded` has said of each key. It merges all its layers for every question.
+    pub(super) said: Mutex<BTreeMap<String, bool>>,
     pub(super) joined: Option<Joined>,
     pub(super) map: Arc<SharedMap>,
+    /// Whether each offer needs a proof of work.
+    pub(super) owes_proofs: bool,
+}
+
+impl Cars {
+    fn is_said(&self, key: &str) -> bool {
+        *self.said.lock().entry(key.to_owned()).or_insert_with(|| self.loaded.is_said(key))
+    }
 }
 
 impl CarHost for Cars {
-    fn start<'a>(&'a self, car: &'a str, has_run: bool) -> BoxFuture<'a, Result<Account, String>> {
+    fn start<'a>(&'a self, car: CarData<'a>) -> BoxFuture<'a, Result<Account, String>> {
         Box::pin(async move {
-            let dir = fleet_home::of_car(&self.home, car);
-            if has_run && !dir.is_dir() {
-                let remedy =
-                    "bring it back, or make an empty folder there to begin anew without the car's rides";
-                return Err(format!("its home {} is missing: {remedy}", dir.display()));
-            }
-            let home = Home::open(dir).map_err(|error| error.to_string())?;
-            let identity = IdentityKey::load_or_create(&home, None).map_err(|error| error.to_string())?;
-            let coop = self.joined.clone().map(|joined| joined::client(joined, &identity, &home));
+            let CarData { name, identity, documents, journal } = car;
+            let coop = self
+                .joined
+                .clone()
+                .map(|joined| joined::client_with(joined, &identity, Arc::clone(&documents)));
             // A flag would count as new at every start.
-            let source = |key: &str| SettingSource::configured(self.loaded.is_said(key));
-            let (role, mut settings, map) =
-                (Some(Role::Driver), self.settings.clone(), Arc::clone(&self.map));
+            let source = |key: &str| SettingSource::configured(self.is_said(key));
+            let (mut settings, map) = (self.settings.clone(), Arc::clone(&self.map));
             let (setup, _told_once) =
-                setup::read(role, folder(home.dir()), coop, map, &mut settings, source).await?;
+                setup::read(Some(Role::Driver), documents, coop, map, &mut settings, source).await?;
             let mut options = StartOptions::default();
             setup.prepare_start(&mut options);
-            options.shares_connections = true;
-            let config =
-                NodeConfig { role, settings, home: Some(home), identity, registry: Registry::default() };
-            // libp2p would count the memory of the whole fleet.
-            let starting = Node::start_with_options(config, options, |net| net.limits.memory_bytes = None);
-            let (node, _task) = starting.await.map_err(|error| error.to_string())?;
-            let account = Account::start(node, setup, CancellationToken::new());
+            let node = self.fleet.start_car(name, journal, settings, identity, options).await;
+            let account =
+                Account::start(node.map_err(|error| error.to_string())?, setup, CancellationToken::new());
             // No fix may come before the car knows the roads and its co-op's rules.
             account.map().open().await;
             account.restore_coop().await;
@@ -61,7 +58,13 @@ impl CarHost for Cars {
         })
     }
 
-    fn stored_cars(&self) -> Result<Vec<String>, String> {
-        fleet_home::cars(&self.home).map_err(|error| format!("the cars in {}: {error}", self.home.display()))
+    fn cars_max(&self) -> (usize, &'static str) {
+        if self.owes_proofs {
+            (COSTLY_CARS_MAX, "more would need a co-op's credentials, or a network without proofs of work")
+        } else if self.fleet.has_port() {
+            (CARS_MAX, "use a retired car's name again")
+        } else {
+            (COSTLY_CARS_MAX, "more would need a public port, with --listen or --external")
+        }
     }
 }

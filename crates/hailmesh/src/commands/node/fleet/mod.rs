@@ -1,35 +1,34 @@
 //! `hailmesh fleet`: many drivers behind one address.
 //!
-//! The fleet has a node of its own, a relay, whose API it serves. Where a public relay can reach the cars, neither they
-//! nor that node open a port. Otherwise riders find that node, hear the cars through it, and dial each car's one port.
+//! The fleet has a node of its own, a relay, whose API it serves. That node gossips for all cars, and riders reach them
+//! at its port. Where only a public relay can reach them, each car keeps a reservation there instead.
 
 mod cars;
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use hailmesh_account::{
-    Account, AccountSetup, FIX_TTL_DEFAULT, Fleet, MapFiles, MemoryStorage, SharedMap, folder,
+    Account, AccountSetup, FIX_TTL_DEFAULT, Fleet, FleetRules, MapFiles, MemoryStorage, NODE_FOLDER,
+    SharedMap, folder, open_fleet_journal,
 };
 use hailmesh_api::{Server, periods_json, profile_json};
 use hailmesh_market::Role;
-use hailmesh_node::config::{NetworkSettings, Settings, StoreSettings};
+use hailmesh_node::config::{NetworkSettings, Settings};
 use hailmesh_node::home::Home;
 use hailmesh_node::keys::IdentityKey;
 use hailmesh_node::status::is_far;
-use hailmesh_node::{Multiaddr, Node, NodeConfig, StartError};
+use hailmesh_node::{FleetNode, Multiaddr, NodeConfig, StartError, Store};
 use prometheus_client::registry::Registry;
 use tokio_util::sync::CancellationToken;
 
 use self::cars::Cars;
-use super::desk::nearest_address;
 use super::{NodeLaunch, follow_token, remove_api_file, setup};
 use crate::cli::driver::ShiftArgs;
 use crate::cli::fleet::FleetArgs;
 use crate::cli::{DriverArgs, Global, RoleArg};
 use crate::commands::{joined, offer, passphrase, settings};
 use crate::exit::{Exit, Failure};
-use crate::fleet_home::{self, RELAY_FOLDER};
+use crate::fleet_home;
 use crate::homes::Homes;
 use crate::output::{self, Output};
 
@@ -48,7 +47,8 @@ pub(in crate::commands) async fn run(
     let flags = settings::of_shift(settings::of_driver(settings::of_global(global), &of_cars)?, &shift);
     let mut launch = NodeLaunch::load(global, homes, RoleArg::Fleet, flags, out)?;
     launch.settings.driver.at = None;
-    launch.run_fleet(args.pause_after.unwrap_or(FIX_TTL_DEFAULT)).await
+    let depots = args.depot.iter().map(|depot| depot.point).collect();
+    launch.run_fleet(FleetRules::new(args.pause_after.unwrap_or(FIX_TTL_DEFAULT), depots)).await
 }
 
 fn bad_config(error: String) -> Failure {
@@ -56,7 +56,7 @@ fn bad_config(error: String) -> Failure {
 }
 
 impl NodeLaunch<'_> {
-    async fn run_fleet(mut self, fix_ttl: Duration) -> Result<Exit, Failure> {
+    async fn run_fleet(mut self, rules: FleetRules) -> Result<Exit, Failure> {
         let mut signals = self.begin()?;
         let addr = self.api_addr()?;
         let addr =
@@ -71,7 +71,7 @@ impl NodeLaunch<'_> {
             Home::open(self.homes.of(self.role)).map_err(|error| self.refused(&StartError::from(error)))?;
         let _lock = home.lock().map_err(|error| self.refused(&StartError::from(error)))?;
         fleet_home::claim(&home)?;
-        let identity = self.identity(&home)?;
+        let (identity, token_file) = (self.identity(&home)?, self.watch_token(&home)?);
         MapFiles::new(self.maps(&home)).check().await.map_err(bad_config)?;
         let map = Arc::new(SharedMap::new(MapFiles::new(self.maps(&home))));
 
@@ -84,20 +84,14 @@ impl NodeLaunch<'_> {
         self.warn(&warnings);
         usual.check().map_err(|error| self.refused(&StartError::from(error)))?;
 
-        let store =
-            Node::open_journal(&self.settings, &home, &identity).await.map_err(|it| self.refused(&it))?;
-        let bootstrap = usual.network.bootstrap_addrs().map_err(|error| bad_config(error.to_string()))?;
-        let has_ports = self.loaded.is_said("network.listen") || !bootstrap.iter().any(is_public);
-        let own = self.start_own_node(&home, &usual, has_ports, &map).await?;
-        let mut settings = self.settings.clone();
-        let network = &mut settings.network;
-        let port = one_free_port(&network.listen).filter(|_| has_ports);
-        (network.listen, network.external, network.mdns) = (Vec::from_iter(port), Vec::new(), false);
-        network.bootstrap.extend(nearest_address(own.node()).await);
-        let host = Cars { home: home.dir().to_owned(), settings, loaded: self.loaded.clone(), joined, map };
-        let fleet =
-            Fleet::start(own.node(), store, Arc::new(host), fix_ttl).await.map_err(Failure::failed)?;
-
+        let journal =
+            open_fleet_journal(&self.settings, &home, &identity).await.map_err(|it| self.refused(&it))?;
+        let store = journal.0.clone();
+        let (node, own) = self.start_own_node(&home, &usual, &store, &map).await?;
+        let owes_proofs = joined.is_none() && usual.market_config().is_ok_and(|config| config.pow_bits > 0);
+        let (settings, loaded) = (self.settings.clone(), self.loaded.clone());
+        let host = Cars { fleet: node, settings, loaded, said: Default::default(), joined, map, owes_proofs };
+        let fleet = Fleet::start(&own, journal, Arc::new(host), rules).await.map_err(Failure::failed)?;
         let served = self.serve(&own, &home, Some(addr), Some(fleet.clone())).await;
         if let Ok(server) = &served {
             self.fleet_banner(&own, &fleet, &new_car, &home, server.as_ref()).await;
@@ -105,14 +99,14 @@ impl NodeLaunch<'_> {
             output::say("Ready.");
             tokio::select! {
                 () = signals.next() => {}
-                () = follow_token(&home, server.as_ref()) => {}
+                () = follow_token(&home, server.as_ref(), token_file) => {}
             }
             self.out
                 .remark("stopping; open rides go on at the next start. Press Ctrl-C again to stop at once");
         }
         remove_api_file(&home);
         tokio::select! {
-            () = async { fleet.stop().await; own.node().shutdown().await } => {}
+            () = async { fleet.stop().await; own.node().shutdown().await; store.close().await } => {}
             () = signals.next() => std::process::exit(Exit::Interrupted as i32),
         }
         if let Some(server) = served? {
@@ -125,15 +119,23 @@ impl NodeLaunch<'_> {
         &self,
         fleet: &Home,
         usual: &Settings,
-        has_ports: bool,
+        journal: &Store,
         map: &Arc<SharedMap>,
-    ) -> Result<Account, Failure> {
-        let mut settings = Settings { store: StoreSettings::default(), ..usual.clone() };
-        if !has_ports {
+    ) -> Result<(FleetNode, Account), Failure> {
+        let mut settings = usual.clone();
+        let bootstrap = usual.network.bootstrap_addrs().map_err(|error| bad_config(error.to_string()))?;
+        let has_public_relay = bootstrap.iter().any(is_public);
+        if has_public_relay
+            && !["network.listen", "network.external"].iter().any(|key| self.loaded.is_said(key))
+        {
             settings.network = NetworkSettings { listen: Vec::new(), mdns: false, ..settings.network };
         }
+        // Riders who come through a public relay cannot dial a port in a private network.
+        let has_port = move |own: &[Multiaddr]| {
+            !has_public_relay || own.iter().any(|it| is_public(it) && !is_circuit(it))
+        };
         let starting = async {
-            let home = Home::open(fleet.dir().join(RELAY_FOLDER))?;
+            let home = Home::open(fleet.dir().join(NODE_FOLDER))?;
             let identity = IdentityKey::load_or_create(&home, None)?;
             let config = NodeConfig {
                 role: None,
@@ -142,13 +144,14 @@ impl NodeLaunch<'_> {
                 identity,
                 registry: Registry::default(),
             };
-            Node::start_with_network(config, |net| net.limits.memory_bytes = None).await
+            FleetNode::start(config, journal, has_port).await
         };
-        let (node, _task) = starting.await.map_err(|error| self.refused(&error))?;
+        let node = starting.await.map_err(|error| self.refused(&error))?;
         let mut setup = AccountSetup::default();
         setup.storage = Some(folder(fleet.dir()));
         setup.map = map.clone();
-        Ok(Account::start(node, setup, CancellationToken::new()))
+        let account = Account::start(node.node().clone(), setup, CancellationToken::new());
+        Ok((node, account))
     }
 
     async fn fleet_banner(
@@ -194,10 +197,6 @@ fn is_public(address: &Multiaddr) -> bool {
     is_far(address) && host.contains(['.', ':']) && !LOCAL_DOMAINS.iter().any(|domain| host.ends_with(domain))
 }
 
-/// The one address at which a car listens: the fleet's first, by TCP if it has that, with any free port.
-fn one_free_port(listen: &[String]) -> Option<String> {
-    let first = listen.iter().find(|address| address.contains("/tcp/")).or(listen.first())?;
-    let mut parts: Vec<&str> = first.split('/').collect();
-    *parts.get_mut(4)? = "0";
-    Some(parts.join("/"))
+fn is_circuit(address: &Multiaddr) -> bool {
+    address.to_string().contains("/p2p-circuit")
 }

@@ -234,7 +234,11 @@ impl ServedCity {
             }
             let kept = earlier.unwrap_or_else(|| CityFleet::new(wanted, at, network));
             let fleet = CityFleet::start(&kept, &handle).await?;
-            Ok((handle, api.fleet_router(fleet.clone()), Some((kept, fleet))))
+            Ok((
+                handle,
+                api.fleet_router(fleet.clone(), crate::statement_workbook::write),
+                Some((kept, fleet)),
+            ))
         });
         let (handle, api, fleet) = started
             .map_err(|error: Box<dyn std::error::Error>| Problem::new(Code::BadValue, error.to_string()))?;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use hailmesh_account::{Account, CarHost, FIX_TTL_DEFAULT, Fleet};
+use hailmesh_account::{Account, CarData, CarHost, FIX_TTL_DEFAULT, Fleet, FleetRules, Unmigrated};
 use hailmesh_sdk::{AnyNode, Driver, Network};
 use hailmesh_store::Store;
 use hailmesh_types::GeoPoint;
@@ -34,7 +34,8 @@ impl CityFleet {
     }
 
     pub(super) async fn start(self: &Arc<Self>, own: &AnyNode) -> Result<Fleet, hailmesh_account::Error> {
-        Fleet::start(own.account().node(), self.journal.clone(), self.clone(), FIX_TTL_DEFAULT).await
+        let rules = FleetRules::new(FIX_TTL_DEFAULT, Vec::new());
+        Fleet::start(own.account(), (self.journal.clone(), Unmigrated::new()), self.clone(), rules).await
     }
 
     /// The nodes of the cars, by their names.
@@ -44,7 +45,7 @@ impl CityFleet {
 }
 
 impl CarHost for CityFleet {
-    fn start<'a>(&'a self, car: &'a str, _has_run: bool) -> BoxFuture<'a, Result<Account, String>> {
+    fn start<'a>(&'a self, CarData { name: car, .. }: CarData<'a>) -> BoxFuture<'a, Result<Account, String>> {
         Box::pin(async move {
             let builder =
                 self.wanted.configure(Driver::at(self.depot)).home(format!("{}.{car}", self.wanted.name));
@@ -55,7 +56,7 @@ impl CarHost for CityFleet {
         })
     }
 
-    fn stored_cars(&self) -> Result<Vec<String>, String> {
-        Ok(self.cars().keys().cloned().collect())
+    fn forget(&self, car: &str) {
+        self.cars().remove(car);
     }
 }

@@ -1,7 +1,7 @@
 //! What a caller sees of an order.
 
-use hailmesh_node::market::RideId;
-use hailmesh_node::market::codes::WaitsFor;
+use hailmesh_market::RideId;
+use hailmesh_market::codes::WaitsFor;
 use hailmesh_types::Timestamp;
 use serde::{Deserialize, Serialize};
 

@@ -1,8 +1,8 @@
 //! The trip of an order, as the journal holds it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use hailmesh_node::market::{RideOrder, Waypoint};
+use hailmesh_market::{RideOrder, Waypoint};
 use hailmesh_types::{Amount, Class, Duration, Features, GeoPoint, Money, Private, Seats, Text};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -16,7 +16,7 @@ const PRIVATE_FIELDS: [&str; 2] = ["note", "phone"];
 
 /// The fields of an order's first call beside its identity, by their names in the API.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Terms {
+pub struct Terms {
     #[serde(default, rename = "terms")]
     values: BTreeMap<String, Value>,
     /// Two bytes show most changes, and reveal no telephone number. A stored order may have them for every field.
@@ -25,7 +25,8 @@ pub(super) struct Terms {
 }
 
 impl Terms {
-    pub(super) fn of(trip: &SavedTrip) -> Self {
+    /// The terms of a first call.
+    pub fn of(trip: &SavedTrip) -> Self {
         let mut values = trip.fields();
         let private = values.extract_if(.., |name, _| PRIVATE_FIELDS.contains(&name.as_str()));
         let digests = private.map(|(name, value)| (name, short_digest(&value))).collect();
@@ -33,7 +34,7 @@ impl Terms {
     }
 
     /// The names of the fields in which a repeated call differs, in the order of the alphabet.
-    pub(super) fn differences(&self, repeated: &SavedTrip) -> Vec<String> {
+    pub fn differences(&self, repeated: &SavedTrip) -> Vec<String> {
         let differs = |(name, value): &(String, Value)| {
             self.values.get(name).is_some_and(|first| first != value)
                 || self.digests.get(name).is_some_and(|first| *first != short_digest(value))
@@ -47,35 +48,40 @@ fn short_digest(value: &Value) -> u16 {
     u16::from_be_bytes([digest[0], digest[1]])
 }
 
+/// An order's trip, with the passenger's contact details.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct SavedTrip {
+pub struct SavedTrip {
     from: Place,
     to: Option<Place>,
     /// Each stop with its label.
     via: Vec<(Place, String)>,
     /// Minor units, and the currency.
     max_fare: Option<(u64, String)>,
-    pub(super) class: u16,
+    /// The code of the class.
+    pub class: u16,
     seats: u8,
     features: u32,
     first_driver: Option<String>,
-    pub(super) patience_ms: u32,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    only_drivers: Vec<String>,
+    pub(crate) patience_ms: u32,
     pickup_within_ms: Option<u32>,
     open: bool,
     change_car: bool,
     name: String,
     phone: String,
     note: String,
-    pub(super) is_for_passenger: bool,
+    pub(crate) is_for_passenger: bool,
     is_parallel: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     allows_next_ride: Option<bool>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(super) allows_taximeter: bool,
+    pub(crate) allows_taximeter: bool,
 }
 
 impl SavedTrip {
-    pub(super) fn of(order: &RideOrder) -> Self {
+    /// The stored form of a trip.
+    pub fn of(order: &RideOrder) -> Self {
         let place = |point: Private<GeoPoint>| (point.0.lat_e7(), point.0.lon_e7());
         let request = &order;
         Self {
@@ -87,6 +93,7 @@ impl SavedTrip {
             seats: request.party.get(),
             features: request.features.bits(),
             first_driver: request.first.map(|key| key.to_string()),
+            only_drivers: request.only_drivers.iter().map(ToString::to_string).collect(),
             patience_ms: request.patience.as_millis(),
             pickup_within_ms: request.pickup_within.map(Duration::as_millis),
             open: request.open,
@@ -102,7 +109,7 @@ impl SavedTrip {
     }
 
     /// What makes two orders the same: where they go, and for whom.
-    pub(super) fn identity(&self) -> String {
+    pub fn identity(&self) -> String {
         json!([self.from, self.to, self.via, self.seats, self.name]).to_string()
     }
 
@@ -119,6 +126,7 @@ impl SavedTrip {
             ("for_passenger", json!(self.is_for_passenger)),
             ("max_fare", json!(self.max_fare)),
             ("note", json!(self.note)),
+            ("only_drivers", json!(BTreeSet::from_iter(&self.only_drivers))),
             ("open", json!(self.open)),
             ("phone", json!(self.phone)),
             ("pickup_within_ms", json!(self.pickup_within_ms)),
@@ -127,13 +135,13 @@ impl SavedTrip {
     }
 
     /// The trip with this name, telephone number and note, and without the labels of its stops.
-    pub(super) fn with_contact(self, [name, phone, note]: [String; 3]) -> Self {
+    pub(crate) fn with_contact(self, [name, phone, note]: [String; 3]) -> Self {
         let via = self.via.iter().map(|(place, _)| (*place, String::new())).collect();
         Self { via, name, phone, note, ..self }
     }
 
     /// The order after it has waited for so long; none if the document has a value that no order has.
-    pub(super) fn resumed(&self, waited: Duration) -> Option<RideOrder> {
+    pub fn resumed(&self, waited: Duration) -> Option<RideOrder> {
         let point = |(lat_e7, lon_e7): Place| GeoPoint::from_e7(lat_e7, lon_e7).ok();
         let money = |(minor, currency): &(u64, String)| {
             Some(Money { amount: Amount::from_minor(*minor).ok()?, currency: currency.parse().ok()? })
@@ -145,6 +153,7 @@ impl SavedTrip {
             party: Seats::new(self.seats).ok()?,
             features: Features::from_bits(self.features),
             first: optional(self.first_driver.as_ref(), |key| key.parse().ok())?,
+            only_drivers: self.only_drivers.iter().map(|key| key.parse().ok()).collect::<Option<_>>()?,
             patience: left(self.patience_ms),
             pickup_within: self.pickup_within_ms.map(left),
             open: self.open,

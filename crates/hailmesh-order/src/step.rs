@@ -3,18 +3,24 @@
 //! Each step reconciles the order with what the node shows, and says what the node still has to do. So a crash between
 //! any two steps needs no rule of its own.
 
-use std::collections::BTreeMap;
-
-use hailmesh_coop::booking::{ATTEMPT_INTERVAL_MIN, SEARCH_TIME};
-use hailmesh_coop::watcher::RideReport;
-use hailmesh_node::market::codes::Reason;
-use hailmesh_node::market::{Action, Boarding, CarVerdict, RideId, RideOrder, Role};
-use hailmesh_node::wire::RideState;
+use hailmesh_market::codes::{Reason, Refusal};
+use hailmesh_market::{Action, Boarding, CarVerdict, RideId, RideOrder, Role};
 use hailmesh_types::{Duration, Timestamp};
+use hailmesh_wire::RideState;
 
-use super::order::{Order, was_firm};
-use super::status::{OrderReason, OrderState};
+use crate::order::{Order, OrderKind};
+use crate::report::{Reports, RideReport};
+use crate::status::{OrderReason, OrderState};
 
+/// How often a node advances its open orders, beside the changes of their rides.
+pub const LOOK_INTERVAL: Duration = Duration::from_secs(5);
+/// The backoff after the second setback. Each further one doubles it.
+const BACKOFF_MIN: Duration = Duration::from_secs(10);
+/// The longest backoff after a car has failed. With the next look, a free car is still asked within the 30 s that the
+/// guarantees of service allow.
+const BACKOFF_MAX: Duration = Duration::from_secs(20);
+/// The longest backoff after a driver has asked for a higher fare. The next search rings that driver's phone again.
+const COUNTERED_BACKOFF_MAX: Duration = Duration::from_mins(5);
 /// A no-show ends an order only if the node has shown the arrival for at least this time.
 const ARRIVAL_NOTICE_MIN: Duration = Duration::from_secs(30);
 /// The deadline of a personal order moves in steps of this size, since each is a write.
@@ -22,17 +28,23 @@ const RENEWAL_STEP: Duration = Duration::from_mins(1);
 /// Maximum number of former rides, and of lost drivers, that an order remembers.
 const FORMER_CARS_MAX: usize = 64;
 
-/// The rides of an order that its node knows.
-pub(super) type Reports = BTreeMap<RideId, RideReport>;
-
 /// What an order needs of its node.
-pub(super) enum Step {
-    /// An id for [`Order::change_ride`].
+pub enum Step {
+    /// An id for [`Order::begin_ride`].
     NewRide,
     /// This search, once the order is stored and the rate limit allows it.
     Search(Box<RideOrder>),
     /// This action, once the order is stored.
     Execute(Box<Action>),
+}
+
+/// Whether the node has refused to end an order's ride only because that has not begun, or has ended without a trip.
+pub fn leaves_nothing_to_cancel(refusal: &Refusal) -> bool {
+    match refusal {
+        Refusal::UnknownRide { .. } => true,
+        Refusal::WrongState { state, .. } => state.is_over() && *state != RideState::Completed,
+        _ => false,
+    }
 }
 
 fn remember<T: PartialEq>(latest: &mut Vec<T>, item: T) {
@@ -53,7 +65,8 @@ fn has_seen_car_wait(RideReport { view, .. }: &RideReport) -> bool {
 }
 
 impl Order {
-    pub(super) fn advance(&mut self, now: Timestamp, reports: &Reports) -> Option<Step> {
+    /// Brings the order up to date with its rides, and returns what the node has to do for it now.
+    pub fn advance(&mut self, now: Timestamp, reports: &Reports) -> Option<Step> {
         self.follow_passenger(reports);
         let report = reports.get(&self.ride);
         if !self.is_open() {
@@ -90,13 +103,50 @@ impl Order {
         };
         match self.retry_at {
             _ if is_held_up => None,
-            Some(at) => (now >= at).then_some(Step::NewRide),
-            None => Some(Step::Search(Box::new(search))),
+            // A time beyond any backoff shows that the clock has been set back.
+            Some(at) => (now >= at || at > now + COUNTERED_BACKOFF_MAX).then_some(Step::NewRide),
+            None => {
+                let last = self.former_rides.last().and_then(|ride| reports.get(ride));
+                let handed_to = last.and_then(|report| report.view.details.handed_to).map(Box::new);
+                Some(Step::Search(Box::new(RideOrder { handed_to, ..search })))
+            }
         }
     }
 
+    /// After [`Order::advance`], the earliest time at which that can do more, unless a ride changes. A caller may skip
+    /// the looks before it. The time may be past, and then each look counts.
+    ///
+    /// `car_at` is what [`verdicts_hold_until`](hailmesh_market::Marketplace::verdicts_hold_until) says of the order's ride.
+    pub fn next_step_at(
+        &self,
+        now: Timestamp,
+        reports: &Reports,
+        car_at: Option<Timestamp>,
+    ) -> Option<Timestamp> {
+        if !self.is_open() {
+            return None;
+        }
+        // A car that was left holds up the search whenever the node loses its connection.
+        let may_be_held_up = reports.values().any(|report| report.view.details.watch.awaits_driver);
+        match reports.get(&self.ride).map(|report| &report.view) {
+            Some(view) if view.state == RideState::Requested => {
+                Some(if may_be_held_up { now } else { self.deadline })
+            }
+            Some(view) if view.state.is_open() => {
+                let renewal = self.trip.as_ref().map(|_| self.deadline - RENEWAL_STEP);
+                car_at.into_iter().chain(renewal).min()
+            }
+            _ => Some(now),
+        }
+    }
+
+    /// Gives the order the id of its next search. It goes on watching a ride that has had a car.
+    pub fn begin_ride(&mut self, ride: RideId, reports: &Reports) {
+        self.change_ride(ride, reports.get(&self.ride).is_some_and(RideReport::was_firm));
+    }
+
     /// Makes another ride the order's. With `remembers`, the order goes on watching the one before.
-    pub(super) fn change_ride(&mut self, ride: RideId, remembers: bool) {
+    fn change_ride(&mut self, ride: RideId, remembers: bool) {
         let before = std::mem::replace(&mut self.ride, ride);
         self.former_rides.retain(|former| *former != ride);
         if remembers {
@@ -106,7 +156,7 @@ impl Order {
     }
 
     /// What ends the former rides: the passenger needs no second car, and is in only one.
-    pub(super) fn tidy_up(&self, reports: &Reports) -> Vec<Action> {
+    pub fn tidy_up(&self, reports: &Reports) -> Vec<Action> {
         let present = reports.get(&self.ride).map(|report| &report.view.details);
         let is_proven = present.is_some_and(|details| details.boarding == Boarding::Proven);
         let is_mistyped =
@@ -143,7 +193,7 @@ impl Order {
             if !is_completed && report.view.state.is_over() {
                 self.enter(OrderState::Completed, None);
             }
-        } else if is_completed && self.key.is_some() && report.view.agreement.is_some() {
+        } else if is_completed && self.kind() != OrderKind::SingleSearch && report.view.agreement.is_some() {
             let contact = report.view.contact.clone().map_or_default(|contact| contact.0);
             self.trip = self.trip.take().map(|trip| trip.with_contact(contact));
             let needs_car = self.search(now).is_some() && !self.may_have_left_in_earlier_car(report);
@@ -173,7 +223,7 @@ impl Order {
         let kept = self.trip.clone().filter(|_| details.is_on_riders_word);
         self.enter(state, reason.filter(|_| state == OrderState::Searching));
         self.trip = self.trip.take().or(kept);
-        if self.options.is_personal && state != OrderState::Searching {
+        if self.kind() == OrderKind::Personal && state != OrderState::Searching {
             self.renew_deadline(now, report);
             self.trip.iter_mut().for_each(|trip| trip.allows_taximeter &= details.is_by_taximeter);
         }
@@ -190,7 +240,9 @@ impl Order {
 
     /// Ends a search that must not go on, and follows the node's verdict on a car.
     fn watch(&mut self, now: Timestamp, report: &RideReport, is_held_up: bool) -> Option<Action> {
-        self.key.as_ref()?;
+        if self.kind() == OrderKind::SingleSearch {
+            return None;
+        }
         if report.view.state == RideState::Requested {
             return (now > self.deadline || is_held_up || report.has_passenger()).then(|| report.ending());
         }
@@ -198,10 +250,16 @@ impl Order {
             self.trip.as_ref().is_some_and(|trip| self.asks_about_silent_car(trip.is_for_passenger));
         match report.view.details.watch.verdict_at(now, self.deadline) {
             CarVerdict::Keep => None,
-            CarVerdict::Finish if self.options.is_personal && !report.has_passenger() => {
+            CarVerdict::Finish if self.kind() == OrderKind::Personal && !report.has_passenger() => {
                 // A person who has not answered for so long no longer waits for a car.
                 self.enter(OrderState::Failed, Some(OrderReason::CarLost));
                 Some(report.ending())
+            }
+            // The passenger is at this node, and knows better than a clock whether the trip is over.
+            CarVerdict::Finish
+                if self.kind() == OrderKind::Personal && !report.view.details.watch.is_driver_gone =>
+            {
+                None
             }
             _ if asks_user && report.view.details.is_silent_near_pickup => None,
             CarVerdict::SeekNearer => {
@@ -233,13 +291,13 @@ impl Order {
             self.enter(OrderState::Cancelled, None);
         } else if view.state == RideState::NoShow
             && !details.watch.is_car_elsewhere
-            && (self.options.is_personal || has_seen_car_wait(report))
+            && (self.kind() == OrderKind::Personal || has_seen_car_wait(report))
         {
             // A person who has missed a car is asked before another comes.
             self.enter(OrderState::Failed, Some(OrderReason::NoShow));
         } else if details.watch.is_wrong_passenger && self.may_have_left_in_earlier_car(report) {
             self.enter(OrderState::Failed, Some(OrderReason::WrongPassenger));
-        } else if self.key.is_none() {
+        } else if self.kind() == OrderKind::SingleSearch {
             self.give_up();
         } else {
             self.plan_next_search(now, report);
@@ -248,18 +306,20 @@ impl Order {
 
     /// A person who may sit in an earlier car is asked before a further one comes.
     fn may_have_left_in_earlier_car(&self, report: &RideReport) -> bool {
-        self.options.is_personal
+        self.kind() == OrderKind::Personal
             && report.view.details.earlier_car.as_ref().is_some_and(|car| car.may_have_passenger)
     }
 
-    fn plan_next_search(&mut self, now: Timestamp, RideReport { view, .. }: &RideReport) {
+    fn plan_next_search(&mut self, now: Timestamp, report: &RideReport) {
+        let RideReport { view, .. } = report;
         let details = &view.details;
         let why = view.last_reason();
-        let has_run_out = view.no_match.is_some() && why != Some(&Reason::DriverCountered);
+        let is_countered = why == Some(&Reason::DriverCountered);
+        let has_run_out = view.no_match.is_some() && !is_countered;
         let reason = match view.cancelled_by {
             // A refusal lasts only as long as cars are there to repeat it.
             _ if has_run_out && view.asked == 0 && self.reason == Some(OrderReason::Refused) => None,
-            _ if view.no_match.is_some() || !was_firm(view) => self.reason,
+            _ if view.no_match.is_some() || !report.was_firm() => self.reason,
             _ if details.watch.is_wrong_passenger => Some(OrderReason::WrongPassenger),
             _ if view.state == RideState::NoShow && details.watch.is_car_elsewhere => {
                 Some(OrderReason::CarLost)
@@ -269,28 +329,52 @@ impl Order {
             _ => Some(OrderReason::CarLost),
         };
         self.enter(OrderState::Searching, reason);
-        self.retry_at = Some(if has_run_out { now } else { now + self.count_setback() });
+        self.retry_at = Some(if has_run_out {
+            now
+        } else if is_countered {
+            now + self.count_setback().clamp(BACKOFF_MIN, COUNTERED_BACKOFF_MAX)
+        } else {
+            // The backoff limits how often searches begin, so the time that the lost car has cost counts towards it.
+            view.created.min(now) + self.count_setback().min(BACKOFF_MAX)
+        });
     }
 
     /// Returns the backoff before the next search, which is none after the first setback.
     fn count_setback(&mut self) -> Duration {
         let factor = 2_u32.saturating_pow(self.setbacks) / 2;
         self.setbacks = self.setbacks.saturating_add(1);
-        ATTEMPT_INTERVAL_MIN.saturating_mul(factor).min(SEARCH_TIME)
+        BACKOFF_MIN.saturating_mul(factor)
     }
 }
 
 #[cfg(test)]
 mod tests {
 
-    use hailmesh_node::market::{RideDetails, RideView};
+    use hailmesh_market::{RideDetails, RideView};
 
     use super::*;
 
     #[test]
+    fn only_a_program_ends_an_overdue_trip_whose_driver_still_answers() {
+        let ride = RideId::new(Timestamp::MIN, 1);
+        let ends = |is_personal, is_driver_gone| {
+            let mut order = Order { key: Some("a".to_owned()), ..Order::single_search(ride, None, None) };
+            order.options.is_personal = is_personal;
+            let mut details = RideDetails::default();
+            details.boarding = Boarding::Proven;
+            details.watch.is_driver_gone = is_driver_gone;
+            details.watch.verdict_after_deadline = CarVerdict::Finish;
+            let view = RideView { details, ..RideView::of_ended_search(ride, RideState::InProgress) };
+            let reports = Reports::from([(ride, RideReport { view, driver: None })]);
+            order.advance(Timestamp::MIN, &reports).is_some()
+        };
+        assert_eq!([ends(true, false), ends(true, true), ends(false, false)], [false, true, true]);
+    }
+
+    #[test]
     fn no_order_waits_for_ever_for_a_persons_answer() {
         let ride = RideId::new(Timestamp::MIN, 1);
-        let mut order = Order { key: Some("a".to_owned()), ..Order::new(ride, None, None) };
+        let mut order = Order { key: Some("a".to_owned()), ..Order::single_search(ride, None, None) };
         order.options.is_personal = true;
         let mut details = RideDetails::default();
         details.is_silent_near_pickup = true;

@@ -1,22 +1,28 @@
 //! How documents hold the values that have no serde of their own. A field takes part by `#[serde(with = "stored")]`.
 
-use hailmesh_node::market::{Boarding, RideId};
-use hailmesh_node::wire::RideState;
+use hailmesh_market::{Boarding, RideId};
 use hailmesh_types::{AgreementId, Amount, Money, PublicKey, Timestamp};
+use hailmesh_wire::RideState;
 use serde::de::{DeserializeOwned, Error as _};
 use serde::{Deserialize as _, Deserializer, Serialize, Serializer};
 
-pub(super) trait Stored: Sized {
+/// A value that documents hold in another form.
+pub trait Stored: Sized {
+    /// That form.
     type Form: Serialize + DeserializeOwned;
+    /// The value in that form.
     fn form(&self) -> Self::Form;
+    /// The value of a form; none if that is invalid.
     fn of(form: Self::Form) -> Option<Self>;
 }
 
-pub(super) fn serialize<S: Serializer>(value: &impl Stored, out: S) -> Result<S::Ok, S::Error> {
+/// Writes a value in its stored form.
+pub fn serialize<S: Serializer>(value: &impl Stored, out: S) -> Result<S::Ok, S::Error> {
     value.form().serialize(out)
 }
 
-pub(super) fn deserialize<'de, T: Stored, D: Deserializer<'de>>(input: D) -> Result<T, D::Error> {
+/// Reads a value from its stored form, and fails if that is invalid.
+pub fn deserialize<'de, T: Stored, D: Deserializer<'de>>(input: D) -> Result<T, D::Error> {
     T::of(T::Form::deserialize(input)?).ok_or_else(|| D::Error::custom("an invalid value"))
 }
 

@@ -1,12 +1,17 @@
 //! What a co-op's bookings and a rider's orders read of a ride. The node itself judges the car: see
 //! [`CarVerdict`](hailmesh_market::CarVerdict).
 
-use hailmesh_market::{Action, Boarding, RideView};
+use std::collections::BTreeMap;
+
+use hailmesh_market::{Action, Boarding, RideId, RideView};
 use hailmesh_types::{Duration, PublicKey, Timestamp};
 use hailmesh_wire::RideState;
 
 /// Minimum time online before a node has found its relays.
 const MAIL_DELAY: Duration = Duration::from_secs(10);
+
+/// The rides of an order that its node knows.
+pub type Reports = BTreeMap<RideId, RideReport>;
 
 /// What a rider's node shows of a ride.
 #[derive(Debug, Clone)]
@@ -22,6 +27,12 @@ impl RideReport {
     #[must_use]
     pub fn has_passenger(&self) -> bool {
         self.view.details.boarding != Boarding::No
+    }
+
+    /// Whether the ride has had a car.
+    #[must_use]
+    pub fn was_firm(&self) -> bool {
+        self.view.history.iter().any(|step| step.state == RideState::Firm)
     }
 
     /// Whether no other car may be sought: the node has left this one, and news of its passenger may be waiting.

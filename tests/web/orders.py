@@ -113,14 +113,14 @@ def a_dearer_car(town):
 
 
 def with_silent_car(town):
-    """A rider whose car's node has died at the pickup. The app asks about it after a minute."""
+    """A rider whose car's node has died at the pickup. The app asks after a minute, or later if no position came."""
     relay = town.relay()
     first = town.driver(relay, HAILMESH_DRIVER__VEHICLE__PLATE="AA-11")
     rider = town.phone(relay.link, viewport=SMALL)
     rider.book()
     rider.boarding_code()
     first.stop()
-    expect(rider.find("heading", "^Which car are you in")).to_be_visible(timeout=(DEADLINE_S + 60) * 1000)
+    expect(rider.find("heading", "^Which car are you in")).to_be_visible(timeout=(DEADLINE_S + 210) * 1000)
     is_asked_which_car(rider, "AA-11", "no car")
     rider.fits_small(rider.find("status", "Boarding code"))
     rider.look("orders-silent-car")

@@ -98,7 +98,8 @@ async function showStreetsLater() {
 function content() {
   if (!state.signedIn) {
     const text = state.error ? fromNode(state.error) : withCommands(t("Run `hailmesh app` on the machine where Hailmesh runs. It opens this page and signs this browser in."));
-    return { sheet: h("main", { class: "sheet" }, heading("sign-in", t("Open Hailmesh with its link")), h("p", null, text)) };
+    const company = h("p", null, t("If you drive for a taxi company, ask it for the link of your shift."));
+    return { sheet: h("main", { class: "sheet" }, heading("sign-in", t("Open Hailmesh with its link")), h("p", null, text), company) };
   }
   // The emergency page needs no node.
   const isUrgent = state.page === "emergency";

@@ -111,6 +111,9 @@ async fn a_slip_in_a_fix_is_named() {
     let request = api.request("PUT positions").header("content-type", "application/json").body(body);
     let taken: Value = request.send().await.unwrap().json().await.unwrap();
     assert!(taken["accepted"] == 1 && taken["refused"][0]["index"] == 0, "{taken}");
+    let latin_1 = b"{\"items\":[{\"car\":\"\xe4\",\"lat\":40.759,\"lon\":-73.9845}]}".as_slice();
+    let request = api.request("PUT positions").header("content-type", "application/json").body(latin_1);
+    assert!(request.send().await.unwrap().text().await.unwrap().contains("invalid utf-8"));
     let reader = api.with_token(&api.call("GET tokens").await["read"]);
     assert_eq!(reader.call("GET cars/b").await["position"], Value::Null);
 }

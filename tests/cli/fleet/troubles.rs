@@ -37,11 +37,23 @@ async fn a_car_whose_record_is_refused_halts_alone_and_goes_on_once_the_cause_is
 #[test]
 #[cfg_attr(lacks = "routers", ignore = "needs user namespaces, ip and nft")]
 fn a_new_car_rides_through_a_partner_while_the_relay_of_the_invitation_is_down() {
+    add_car_after_the_first_relay_has_failed(true);
+}
+
+#[test]
+#[cfg_attr(lacks = "routers", ignore = "needs user namespaces, ip and nft")]
+fn a_new_car_rides_through_a_relay_that_was_added_while_the_fleet_ran() {
+    add_car_after_the_first_relay_has_failed(false);
+}
+
+/// The fleet has the invitation of the first relay. It learns of the second one from that relay, or from its operator.
+fn add_car_after_the_first_relay_has_failed(are_partners: bool) {
     let machines = "line first 1; line second 2; router firm 3; router hotel 4";
     let mut internet = Internet::new("fleet-partners", machines);
     let [first, second] = [1, 2].map(|number| format!("/ip4/50.{number}.0.2/tcp/4001"));
-    let relay = crate::partners::start(&mut internet, "first", &["relay"], &second);
-    let _partner = crate::partners::start(&mut internet, "second", &["relay"], &first);
+    let [of_first, of_second] = if are_partners { [&*second, &*first] } else { ["/ip4/50.1.0.2/tcp/9"; 2] };
+    let relay = crate::partners::start(&mut internet, "first", &["relay"], of_first);
+    let _second = crate::partners::start(&mut internet, "second", &["relay"], of_second);
     let line = internet.invite("first");
     internet.go_to("firm");
     let home = internet.place.path("firm");
@@ -49,6 +61,9 @@ fn a_new_car_rides_through_a_partner_while_the_relay_of_the_invitation_is_down()
         ["--home", &text(&home), "fleet", "--network", "fleet-partners", "--no-mdns", "--bootstrap", &line];
     let fleet = Node::spawn(internet.place.command(&[&flags[..], &LONG_FIXES].concat()));
     fleet.wait_ready();
+    if !are_partners {
+        internet.run("firm", &["peers", "add", &second]);
+    }
     let deadline = std::time::Instant::now() + crate::process::DEADLINE;
     while internet.run("firm", &["peers", "list"])["items"].as_array().is_none_or(|peers| peers.len() < 2) {
         assert!(std::time::Instant::now() < deadline, "the fleet connects to both relays");

@@ -112,7 +112,6 @@ impl Street {
 fn a_rider_who_says_that_it_sits_in_a_silent_car_gets_no_other_and_signs_its_bill() {
     let mut street = Street::with_silent_car(false);
     street.world.run(70_000);
-    assert!(street.details().is_silent_near_pickup);
     street.world.execute(street.rider, Action::AnswerBoarding(street.ride, true)).unwrap();
     street.world.run(600_000);
     street.restart_rider();
@@ -123,6 +122,17 @@ fn a_rider_who_says_that_it_sits_in_a_silent_car_gets_no_other_and_signs_its_bil
     street.drive(street.first, Action::BoardUnconfirmed);
     street.bill(street.first);
     assert!(street.world.view(street.rider, street.ride).signed, "{}", street.world.transcript());
+}
+
+#[test]
+fn the_user_is_asked_about_a_silent_car_only_once_that_is_at_the_pickup_or_late() {
+    for (away_m, is_asked_at_once) in [(20.0, true), (300.0, false)] {
+        let mut street = Street::with_silent_car_at(away_m, true);
+        street.world.run(70_000);
+        assert_eq!(street.details().is_silent_near_pickup, is_asked_at_once, "{away_m} m");
+        street.world.run(200_000);
+        assert!(street.details().is_silent_near_pickup, "{away_m} m");
+    }
 }
 
 #[test]

@@ -32,7 +32,7 @@ use crate::orders::Orders;
 use crate::period_zone::PeriodZone;
 use crate::setup::AccountSetup;
 use crate::site::Sites;
-use crate::storage::{Document, Saved, Storage};
+use crate::storage::{Document, MemoryStorage, Saved, Storage};
 use crate::user::choices::SavedChoices;
 use crate::user::details::{SavedDetails, UserDetails};
 use crate::user::driver_card::SavedCard;
@@ -52,7 +52,7 @@ pub struct Account(Arc<Shared>);
 
 struct Shared {
     node: NodeHandle,
-    storage: Option<Arc<dyn Storage>>,
+    storage: Arc<dyn Storage>,
     details: SavedDetails,
     offer: Mutex<Option<DriverProfile>>,
     usual_offer: Option<(DriverProfile, bool)>,
@@ -136,7 +136,8 @@ impl Account {
             offline_timer: Mutex::default(),
             desk_profile: Mutex::default(),
             node,
-            storage,
+            // Without a home, what the user enters still lasts as long as the node.
+            storage: storage.unwrap_or_else(|| Arc::new(MemoryStorage::default())),
             saved_offer,
             periods,
             period_zone,
@@ -146,7 +147,8 @@ impl Account {
             closing,
         }));
         if account.offer().is_some() {
-            account.end_shift_after(account.0.shift.attended_for().filter(|time| !time.is_zero()));
+            // The limit may have passed only after the node went online.
+            account.end_shift_after(account.0.shift.attended_for());
             hailmesh_rt::spawn(account.clone().follow_heading());
             hailmesh_rt::spawn(account.clone().count_online_time());
             hailmesh_rt::spawn(account.clone().restore_card());
@@ -189,7 +191,7 @@ impl Account {
     /// A further document in its storage.
     #[must_use]
     pub fn document(&self, name: &str) -> Document {
-        Document::new(self.0.storage.clone(), name)
+        Document::new(Some(Arc::clone(&self.0.storage)), name)
     }
 
     /// Held from the reading of the shifts or the late entries until their change is stored.

@@ -90,10 +90,10 @@ pub struct RideDetailsJson {
     /// The car that a rider's present one has replaced, until the fare is signed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub earlier_car: Option<EarlierCarJson>,
-    /// That a taxi company has handed the ride from another of its cars to this one.
+    /// Present if a taxi company has handed the ride from another of its cars to this one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub handover: Option<HandoverJson>,
-    /// Whether a rider's car is silent and can have reached the pickup, so that the passenger may sit in it. A `personal` order
+    /// Whether a rider's car is silent and should be at the pickup by now, so that the passenger may sit in it. A `personal` order
     /// then keeps the car until `confirm-boarding` or `leave`.
     #[serde(default)]
     pub silent_near_pickup: bool,

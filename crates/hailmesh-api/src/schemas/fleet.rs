@@ -21,7 +21,7 @@ pub struct CarJson {
     pub key: Option<String>,
     /// The label of its shift.
     pub driver: Option<String>,
-    /// Its last fix. The scope `read` gets none.
+    /// The car's last fix. The scope `read` gets none.
     pub position: Option<Point>,
     /// The age of its last fix; null before the first one since the fleet's start.
     pub position_age_ms: Option<u64>,

@@ -488,6 +488,12 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
     rider.call_with("POST", "/v1/rides/{id}/confirm-refund", &id, &total, &[], None, 200).await;
     let by_card = driver.call("POST", "/v1/rides/{id}/correct-payment", &theirs, Some(received), 200).await;
     assert_eq!(by_card.json()["account"]["balance"]["state"], "settled");
+    let refunded = refund["account"]["refunded"]["amount"].as_u64().expect("a sum");
+    for amount in [1, 0] {
+        let entry = json!({ "reference": "goodwill", "kind": "refund", "method": "cash", "amount": amount });
+        let late = driver.call("POST", "/v1/rides/{id}/late-entries", &theirs, Some(entry), 200).await;
+        assert_eq!(late.json()["account"]["refunded"]["amount"], refunded + amount);
+    }
     let total = driver
         .call_with("GET", "/v1/money/total", "", "?currency=IDR&fare=1230000&extra=50", &[], None, 200)
         .await

@@ -8,6 +8,9 @@ use super::TOLD_DRIVE_STEP;
 
 /// The drive to a rider without a car counts as this much longer.
 const BASE_DRIVE: Duration = Duration::from_secs(30);
+/// A rider who can spare less time than this may get no later car, so its drive weighs up to so many percent less.
+const SPARE_TIME_MAX: Duration = Duration::from_mins(15);
+const URGENT_RELIEF_PERCENT: u64 = 30;
 /// The weight of the drive to a rider who changes its car, percent. That frees another car.
 const CHANGE_WEIGHT_PERCENT: u64 = 70;
 /// A driver believes a weighted drive down to this part of its own estimate, less what a cell hides.
@@ -29,7 +32,11 @@ pub(crate) fn weighted_drive(drive: Duration, limit: Duration) -> Duration {
     let plain = ms(drive.saturating_add(BASE_DRIVE));
     // A drive that only just fits may be in vain, so it weighs up to four times as much.
     let needed_percent = (plain * 100 / ms(limit).max(1)).min(100);
-    time(plain * (100 + 3 * needed_percent.pow(6) / 100_u64.pow(5)) / 100)
+    let risk_percent = 100 + 3 * (needed_percent.pow(5) / 100_u64.pow(4)).pow(2) / 100;
+    let spare = limit.saturating_sub(drive);
+    let relief_percent =
+        URGENT_RELIEF_PERCENT * ms(SPARE_TIME_MAX.saturating_sub(spare)) / ms(SPARE_TIME_MAX);
+    time(plain * risk_percent * (100 - relief_percent) / 10_000)
 }
 
 /// The weighted drive to a rider who would leave another car.

@@ -47,7 +47,7 @@ impl RidesView<'_> {
     }
 
     /// The drive to the pickup, and how long ago that was estimated.
-    fn eta_counted(&self, now: Timestamp, agreement: &Agreement) -> Option<(Duration, Duration)> {
+    pub(super) fn eta_counted(&self, now: Timestamp, agreement: &Agreement) -> Option<(Duration, Duration)> {
         let said = agreement.eta.filter(|_| agreement.is_car_coming())?;
         let said_at = agreement.en_route_at.unwrap_or(agreement.bound.at);
         let fix = self.last_fix(agreement).filter(|car| car.at > said_at);

@@ -95,7 +95,7 @@ pub struct RideDetails {
     pub period: Option<String>,
     /// The car that this one has replaced, until the rider has signed the fare (P8.23).
     pub earlier_car: Option<EarlierCar>,
-    /// Whether a rider's silent car can have reached the pickup, so that the passenger may sit in it. The user says so
+    /// Whether a rider's silent car is at the pickup or should be, so that the passenger may sit in it. The user says so
     /// by [`Action::AnswerBoarding`](crate::Action::AnswerBoarding).
     pub is_silent_near_pickup: bool,
     /// For how long this driver's car has stood on its way to the pickup, once its rider may leave it for that (P7.26).
@@ -161,7 +161,7 @@ impl RidesView<'_> {
         details.is_undelivered = self.rides.outbox.holds_row_of(agreement.bound.slot);
         details.is_out_of_reach = agreement.is_firm() && self.is_out_of_reach(now, agreement);
         details.earlier_car = self.rides.earlier_car(now, agreement);
-        details.is_silent_near_pickup = self.is_silent_near_pickup(now, agreement);
+        details.is_silent_near_pickup = self.is_missed_at_pickup(now, agreement);
         let is_coming = agreement.is_firm() && !agreement.is_in_progress() && !agreement.is_car_waiting();
         details.pickup_away_m = self.own_distance_to_pickup(agreement).filter(|_| is_coming);
         details.standstill = self.own_standstill(agreement);

@@ -241,11 +241,27 @@ impl RidesView<'_> {
             && (agreement.is_car_there() || is_near())
     }
 
+    /// Whether it is time to ask the user about such a car. One that is not late yet will most likely come, and a user
+    /// who is asked earlier leaves it for a farther one.
+    pub(super) fn is_missed_at_pickup(&self, now: Timestamp, agreement: &Agreement) -> bool {
+        let is_late = || {
+            let eta = self.eta_counted(now, agreement);
+            now > agreement.due()
+                || eta.is_some_and(|(drive, gone)| gone >= drive.saturating_add(STALL_TIMEOUT))
+        };
+        self.is_silent_near_pickup(now, agreement)
+            && (agreement.is_car_there() || self.was_within(agreement, AT_PICKUP_M) || is_late())
+    }
+
     /// Whether the car was last seen where its rider can see it, and walk to it.
     pub(super) fn is_in_sight(&self, agreement: &Agreement) -> bool {
+        self.was_within(agreement, IN_SIGHT_M)
+    }
+
+    fn was_within(&self, agreement: &Agreement, distance_m: f64) -> bool {
         let car = self.last_fix(agreement).filter(|_| agreement.hidden_since.is_none());
         car.zip(agreement.pickup())
-            .is_some_and(|(car, pickup)| pickup.point.distance_m(car.point.0) < IN_SIGHT_M)
+            .is_some_and(|(car, pickup)| pickup.point.distance_m(car.point.0) < distance_m)
     }
 
     /// How far this driver's car is from the pickup by its own position, metres, if that is out of sight.

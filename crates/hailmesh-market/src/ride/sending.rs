@@ -5,7 +5,7 @@ use std::sync::Arc;
 use hailmesh_types::{PeerKey, StatementId, Timestamp};
 use hailmesh_wire::{Attachment, Frame, Kind};
 
-use super::{Rides, RidesMut, RidesView};
+use super::{Agreement, Rides, RidesMut, RidesView};
 use crate::context::Context;
 use crate::input::OutboundId;
 use crate::journal::{Record, SlotRef};
@@ -156,12 +156,12 @@ impl RidesMut<'_> {
                 self.rides.outbox.forget(&row.statement);
                 continue;
             }
-            let has_ended =
-                self.rides.agreements.get(&row.slot).is_some_and(|agreement| agreement.ended.is_some());
-            let waits_at_relay = has_ended
+            let ended = self.rides.agreements.get(&row.slot).filter(|agreement| agreement.ended.is_some());
+            let waits_at_relay = ended.is_some()
                 && !self.peers.is_connected(&row.peer)
                 && self.rides.mail.holds(row.slot, &row.statement);
-            if waits_at_relay && self.rides.outbox.postpone(&row.statement, self.context.now()) {
+            let may_wait = waits_at_relay && ended.is_some_and(Agreement::is_mailbox_shared);
+            if may_wait && self.rides.outbox.postpone(&row.statement, self.context.now()) {
                 continue;
             }
             // Mail gets its turn first, but the other side may use another relay, or none.

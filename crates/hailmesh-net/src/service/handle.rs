@@ -137,6 +137,14 @@ impl Handle {
         direct.map(|addr| address::behind(&addr, peer_id(&self.shared.local)).to_vec()).collect()
     }
 
+    /// The relays at which this node has a reservation, each with its binary address.
+    #[must_use]
+    pub fn reserved_relays(&self) -> Vec<(PeerKey, Vec<u8>)> {
+        let reach = self.shared.reach.borrow();
+        let relays = reach.relayed.iter().filter_map(address::relay);
+        relays.filter_map(|(addr, relay)| Some((address::peer_key(&relay)?, addr.to_vec()))).collect()
+    }
+
     /// Lets peers pass this node's addresses on, which a driver's offers make public anyway (P15.15).
     pub async fn list_as_driver(&self) {
         let _ended = self.shared.commands.send(ServiceCommand::ListAsDriver).await;

@@ -48,7 +48,9 @@ pub(super) async fn put(
         }
         _ => problem,
     })?;
-    let bytes = without_nan(&bytes);
+    let text =
+        str::from_utf8(&bytes).map_err(|error| Problem::new(Code::BadBody, format!("body: {error}")))?;
+    let bytes = without_nan(text);
     if bytes.trim_ascii_start().starts_with(b"[") {
         return Err(Problem::new(Code::BadBody, r#"body: a list: expected an object, {"items": [...]}"#));
     }
@@ -99,7 +101,6 @@ async fn report(fleet: &Fleet, car: Option<&str>, item: &RawValue) -> Result<(),
 }
 
 /// Python writes a missing number as `NaN`, which is no JSON. As a text, it costs only its own item.
-fn without_nan(body: &[u8]) -> Vec<u8> {
-    let text = String::from_utf8_lossy(body);
-    text.replace(": NaN", r#": "NaN""#).replace(":NaN", r#":"NaN""#).into_bytes()
+fn without_nan(body: &str) -> Vec<u8> {
+    body.replace(": NaN", r#": "NaN""#).replace(":NaN", r#":"NaN""#).into_bytes()
 }

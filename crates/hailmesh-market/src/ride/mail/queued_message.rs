@@ -25,6 +25,14 @@ impl Agreement {
         self.role() == Role::Driver && self.complete.is_none() && self.runs_on_word()
     }
 
+    /// Whether the other side surely knows the ride's mailboxes. A driver sets out only once it has the pickup.
+    pub(crate) fn is_mailbox_shared(&self) -> bool {
+        self.role() == Role::Driver
+            || [Kind::EnRoute, Kind::Arrived, Kind::Boarded, Kind::Complete]
+                .iter()
+                .any(|kind| self.count_heard(*kind) > 0)
+    }
+
     /// The mailbox into which this side posts, or else the other side. A ride has them once it is firm, and its
     /// driver has the pickup.
     pub(super) fn mailbox(&self, is_own: bool) -> Option<Mailbox> {

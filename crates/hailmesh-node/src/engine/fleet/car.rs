@@ -125,6 +125,7 @@ impl CarLink {
                 let _ended = self.berth.node.send(Request::Dial(addr.clone())).await;
                 return (!self.is_at_port()).then_some(Command::Dial { addr });
             }
+            Command::Learn { .. } => return (!self.is_at_port()).then_some(command),
             Command::Send { .. }
             | Command::Reply { .. }
             | Command::Reach { .. }
@@ -237,6 +238,9 @@ impl Engine {
             self.tell_addresses().await;
         }
         if !self.link.is_at_port() {
+            for (peer, addr) in new.reserved_relays.iter().filter(|it| !old.reserved_relays.contains(it)) {
+                self.link.send(Command::Learn { peer: *peer, addrs: vec![addr.clone()] }).await;
+            }
             return;
         }
         for gone in old.relays.keys().filter(|relay| !new.relays.contains_key(relay)) {

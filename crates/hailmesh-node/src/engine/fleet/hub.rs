@@ -178,6 +178,7 @@ impl Engine {
             relays: connected.chain(own).collect(),
             groups: self.relay_groups.clone(),
             stored_relays: self.link.config.stored_relays.clone(),
+            reserved_relays: self.link.handle().reserved_relays(),
             addresses: translate::offered(self.link.handle().addresses_of_cars()),
             revocations: self.market.coop_view(self.clock.now()).revocations,
         };

@@ -67,6 +67,8 @@ pub(crate) struct Uplink {
     groups: Vec<Vec<GroupRelay>>,
     /// Those groups, for a car that connects to relays itself.
     stored_relays: Vec<u8>,
+    /// The relays at which the fleet's node has a reservation. Such a car turns to them when it lacks others.
+    reserved_relays: Vec<(PeerKey, Vec<u8>)>,
     /// The addresses for the cars' offers.
     addresses: Vec<Address>,
     revocations: Vec<Arc<[u8]>>,

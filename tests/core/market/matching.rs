@@ -256,6 +256,29 @@ fn topics(world: &World, name: Name) -> usize {
 }
 
 #[test]
+fn a_rider_who_has_stopped_listening_hears_of_new_cars_after_a_quote() {
+    let mut world = World::of(150);
+    world.driver(HERE);
+    let rider = world.join(Some(Role::Rider), Config { listen_crowd: 0, ..Config::default() });
+    world.execute(rider, Action::Move(place(NEAR))).unwrap();
+    world.run(1_000);
+    let order = RideOrder { change_car: false, ..ride_request(NEAR, THERE) };
+    world.execute(rider, order.clone()).unwrap();
+    assert!(world.run_until(60_000, |world| topics(world, rider) == 1));
+    world.driver(&off(300.0, 0.0));
+    let quote = |world: &mut World| {
+        world.run(15_000);
+        let now = world.time(rider);
+        let count = world.hosts[rider].market.as_mut().unwrap().quote_order(now, &order).0.len();
+        world.execute(rider, Action::Move(place(NEAR))).unwrap();
+        count
+    };
+    let known = quote(&mut world);
+    assert_eq!(quote(&mut world), known + 1);
+    assert!(world.run_until(60_000, |world| topics(world, rider) == 1), "it stops listening again");
+}
+
+#[test]
 fn a_busy_driver_listens_again_before_its_ride_ends() {
     let mut world = World::of(150);
     let (driver, _, _) = firm_pair_in_a_crowd(&mut world);

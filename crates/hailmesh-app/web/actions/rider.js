@@ -183,7 +183,8 @@ async function followOtherCars(ride) {
  */
 export const lookForAnother = ride =>
   act(async () => {
-    trip.otherCar = await findOtherCar(ride);
+    // A node that has a car listens for others only from the first quote on.
+    trip.otherCar = (await findOtherCar(ride)) ?? (await pause(OTHER_CAR_INTERVAL_MS).then(() => findOtherCar(ride)));
     openAside(ride, "another");
     followOtherCars(ride);
   });

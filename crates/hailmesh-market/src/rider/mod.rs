@@ -101,6 +101,8 @@ pub(crate) struct Rider {
     pub(crate) here: Option<Private<GeoPoint>>,
     /// The rider is bound and has left the offer topics.
     pub(crate) away: bool,
+    /// Until when a bound rider listens because its user has asked for a quote.
+    listens_until: Timestamp,
     /// The rate limit on the INVITEs of one peer.
     invites: Buckets<Option<PeerKey>>,
     /// The rate limit on the backoffs that INVITEs from one address end.
@@ -132,6 +134,7 @@ impl Rider {
             lately: VecDeque::new(),
             here: None,
             away: false,
+            listens_until: Timestamp::MIN,
             invites: Buckets::new(limits.invites, limits.request_buckets, context.hash_key()),
             ended_backoffs: Buckets::new(limits.invites, limits.request_buckets, context.hash_key()),
             unasked: Bucket::FULL,
@@ -307,7 +310,7 @@ impl Rider {
             shared.offers.set_idle(!is_shopping);
             match self.searching_rides().find_map(|ride| self.leavable(shared.view(), ride)) {
                 // Only a car beside the rider is worth a change.
-                Some(car) if car.is_near() => {
+                Some(car) if car.is_near() && shared.context.now() >= self.listens_until => {
                     shared.offers.hear_partners(cell, Width::Near, shared.context, shared.peers)
                 }
                 _ => shared.offers.listen_around(cell, shared.context, shared.peers),
@@ -345,11 +348,21 @@ impl Rider {
         self.listen(shared);
     }
 
+    /// A user who asks for a quote during a ride wants to know the cars that are free now.
+    fn listen_for_quote(&mut self, context: &mut Context) {
+        self.listens_until = context.now() + LISTEN_PERIOD;
+        if std::mem::take(&mut self.away) {
+            context.set_timer_by(Timer::Listen, context.now());
+        }
+    }
+
     /// A firm rider looks for no car. It leaves the offer topics under the same conditions as a
     /// driver, and joins them again when it is no longer bound. STATUS tells it what its driver
     /// does (P8.8).
     fn leave_if_firm(&mut self, shared: &mut OffersMut<'_>) {
-        if self.searching_rides().find_map(|ride| self.leavable(shared.view(), ride)).is_some() {
+        if shared.context.now() < self.listens_until
+            || self.searching_rides().find_map(|ride| self.leavable(shared.view(), ride)).is_some()
+        {
             return shared.context.set_timer_by(Timer::Listen, shared.context.now() + LISTEN_PERIOD);
         }
         // The cars of a wide search pass on no gossip here.

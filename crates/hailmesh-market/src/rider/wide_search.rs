@@ -94,6 +94,9 @@ impl Rider {
         request: &RideOrder,
         survey: &Survey,
     ) {
+        if self.bound().is_some() {
+            self.listen_for_quote(context);
+        }
         let longest = longest_drive(context, now, request, None);
         let need = Need::among(survey.cars(), request.from.0, longest, now);
         let need = need.filter(|need| offers.listening().partners.holds(need.place));

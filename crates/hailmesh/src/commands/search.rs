@@ -15,7 +15,7 @@ use crate::exit::{Exit, Failure};
 
 /// Additional time for the node after the search, so that the search ends by itself and gives the reason.
 const SEARCH_MARGIN: Duration = Duration::from_secs(2);
-/// Most cars agree at once, so the command looks often at first, and then ever less often.
+/// A car usually agrees at once, so the command looks often at first, and then ever less often.
 const POLL_INTERVAL_MIN: Duration = Duration::from_millis(10);
 const POLL_INTERVAL_MAX: Duration = Duration::from_millis(200);
 /// The bytes of the digest that names an order.

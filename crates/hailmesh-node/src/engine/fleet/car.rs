@@ -28,7 +28,7 @@ pub(crate) struct Berth {
     pub(crate) post: Post,
     /// The network of a car.
     pub(crate) config: Arc<net::Config>,
-    /// That of a car which keeps reservations at the fleet's relays.
+    /// The network of a car that keeps reservations at the fleet's relays.
     pub(crate) at_relays: Arc<net::Config>,
     /// The transport identity of the node.
     pub(crate) key: PeerKey,

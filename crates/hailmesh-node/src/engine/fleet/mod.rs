@@ -65,7 +65,7 @@ pub(crate) struct Uplink {
     /// The connected relays that keep mail. The fleet's node is one, if it has a port.
     relays: BTreeMap<PeerKey, Origin>,
     groups: Vec<Vec<GroupRelay>>,
-    /// Those groups, for a car that connects to relays itself.
+    /// The stored groups of relays, for a car that connects to relays itself.
     stored_relays: Vec<u8>,
     /// The relays at which the fleet's node has a reservation. Such a car turns to them when it lacks others.
     reserved_relays: Vec<(PeerKey, Vec<u8>)>,

@@ -203,6 +203,22 @@ fn strangers_behind_any_two_routers_ride() {
     }
 }
 
+/// A system gives a port to a node on one interface although another program has it on another.
+#[test]
+#[cfg_attr(lacks = "routers", ignore = "needs user namespaces, ip and nft")]
+fn a_node_dials_while_its_port_is_taken_on_another_interface() {
+    let mut internet = Internet::new("taken-port", "line street 1; line square 2");
+    let _driver = internet.node("street", "driver", "");
+    let line = internet.invite("street");
+    internet.go_to("square");
+    let (other, home) = (text(&internet.place.path("other")), internet.place.path("square"));
+    // The port of the other program's API does not admit a second socket.
+    let _other = internet.place.node(&["--home", &other, "rider", "--at", AT, "--api", "127.0.0.1:4001"]);
+    let listen = ["--listen", "/ip4/50.2.0.2/tcp/4001", "--bootstrap", &line];
+    let _rider = internet.place.node(&[&["--home", &text(&home), "rider", "--at", AT], &listen[..]].concat());
+    internet.place.wait_offer(&home);
+}
+
 #[test]
 #[cfg_attr(
     any(lacks = "time", lacks = "routers"),

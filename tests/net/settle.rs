@@ -1,10 +1,9 @@
 //! Two nodes agree on a ride, directly or with a relay that both know.
 
-use std::net::TcpListener;
-
 use hailmesh_node::market::{Action, Completion};
 use hailmesh_node::wire::RideState;
 use hailmesh_types::{Duration, Private, Text};
+use tokio::net::TcpListener;
 
 use crate::city::{Person, Ride, Spec, eventually, point};
 
@@ -97,21 +96,16 @@ async fn a_rider_who_is_first_is_found_by_a_driver_who_comes_later() {
     }
 }
 
-/// A system gives a port to a node on one interface although another program has it on another.
+/// From their listening ports, two nodes that dial each other at once would get one connection and fail its handshake.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[cfg_attr(lacks = "loopback-range", ignore = "needs the address 127.0.0.2")]
-async fn a_node_dials_while_its_port_is_taken_on_another_interface() {
-    let driver = Spec::driver().start().await;
-    let (_other_program, port) = loop {
-        let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
-        if let Ok(listener) = TcpListener::bind(("127.0.0.2", port)) {
-            break (listener, port);
-        }
-    };
-    let listen = vec![format!("/ip4/127.0.0.1/tcp/{port}")];
-    let rider = Spec::rider().with(|settings| settings.network.listen = listen);
-    let rider = rider.knows(&driver).await.start().await;
-    rider.sees_drivers(1).await;
+async fn a_node_dials_a_neighbour_from_another_port_than_it_listens_on() {
+    let neighbour = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = format!("/ip4/127.0.0.1/tcp/{}", neighbour.local_addr().unwrap().port());
+    let rider = Spec::rider().start().await;
+    rider.node.add_peer(address.parse().unwrap()).await.unwrap();
+    let (_connection, from) = neighbour.accept().await.unwrap();
+    let listen: Vec<String> = rider.status().await.listen.iter().map(ToString::to_string).collect();
+    assert!(listen.iter().any(|own| own.starts_with("/ip4/127.0.0.1/tcp/")), "{listen:?}");
+    assert!(!listen.contains(&format!("/ip4/127.0.0.1/tcp/{}", from.port())), "{listen:?}");
     rider.stop().await;
-    driver.stop().await;
 }

@@ -200,8 +200,7 @@ impl City {
         }
         for node in self.nodes() {
             for addr in node.peers().await.into_iter().flat_map(|peer| peer.addrs) {
-                // A node dials from the port on which it listens if it can: either end of a
-                // connection without a slow link would show.
+                // A connection without a slow link shows at the node that has dialled it.
                 if direct.contains(&addr) {
                     return Err(Failure::failed(format!("a connection with {addr} has no latency")));
                 }

@@ -1,7 +1,12 @@
-//! TCP that can dial even if another program uses the number of the listening port.
+//! TCP that dials from the listening port only where that helps.
 //!
-//! libp2p dials from the port that it listens on, which hole punching needs, and binds it on all interfaces
-//! for that. If the node listens on one interface, and any socket has that port on another, the bind fails.
+//! libp2p dials from the port that it listens on. Hole punching needs that, but only towards public addresses, and it
+//! has two drawbacks:
+//!
+//! * Two nodes that dial each other at the same moment get one connection, on which both begin the handshake and
+//!   fail. Nodes of one local network often do so, because mDNS tells them of each other together.
+//! * The port is bound on all interfaces. If the node listens on one, and any socket has that port on another, the
+//!   bind fails.
 
 use std::io;
 use std::pin::Pin;
@@ -13,7 +18,9 @@ use libp2p::core::transport::{DialOpts, ListenerId, PortUse, TransportError, Tra
 use libp2p::tcp::{self, tokio};
 use libp2p::{Multiaddr, Transport};
 
-/// Dials from the listening port, or from a new one if that is taken.
+use crate::address::{self, Scope};
+
+/// Dials a public address from the listening port unless that is taken, and any other from a new port.
 pub(super) struct Tcp(tokio::Transport);
 
 impl Tcp {
@@ -37,12 +44,13 @@ impl Transport for Tcp {
     }
 
     fn dial(&mut self, addr: Multiaddr, opts: DialOpts) -> Result<Self::Dial, TransportError<io::Error>> {
-        let first = self.0.dial(addr.clone(), opts)?;
+        let from_new_port = DialOpts { port_use: PortUse::New, ..opts };
+        let is_public = address::scope(&addr) == Scope::Global;
+        let first = self.0.dial(addr.clone(), if is_public { opts } else { from_new_port })?;
         let dial = async move {
             match first.await {
                 Err(error) if error.kind() == io::ErrorKind::AddrInUse => {
-                    let second = Self::new().0.dial(addr, DialOpts { port_use: PortUse::New, ..opts });
-                    second.map_err(io::Error::other)?.await
+                    Self::new().0.dial(addr, from_new_port).map_err(io::Error::other)?.await
                 }
                 result => result,
             }

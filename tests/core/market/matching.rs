@@ -132,6 +132,20 @@ fn the_nearer_of_two_riders_gets_the_only_car() {
 }
 
 #[test]
+fn a_distant_crowd_does_not_ask_a_car_that_a_near_rider_takes() {
+    let mut world = World::of(116);
+    let driver = parked(&mut world, HERE, Config::default());
+    let near = waiting(&mut world, &off(200.0, 0.0));
+    let crowd: Vec<_> = (0..60).map(|i| waiting(&mut world, &off(900.0, 10.0 * f64::from(i))).0).collect();
+    world.run(30_000);
+    world.execute(driver, Action::GoOnline(profile())).unwrap();
+    world.run(30_000);
+    assert!(is_taken(&world, near), "{}", world.transcript());
+    let asking = crowd.iter().filter(|rider| world.times_sent(**rider, Kind::Request) > 0).count();
+    assert_eq!(asking, 0);
+}
+
+#[test]
 fn a_scarce_car_waits_for_a_near_rider_but_no_rider_starves() {
     // First come, first served would send the car three kilometres away at once.
     let mut world = World::of(120);

@@ -1,7 +1,10 @@
 //! Cars that show a coarse cell where their shift began (P14.9), with drivers who decide.
 
-use hailmesh_market::Action;
-use hailmesh_types::{Cell, Resolution};
+use std::sync::Arc;
+
+use hailmesh_market::matching::{Spot, StraightLine, TravelTime};
+use hailmesh_market::{Action, RideOrder};
+use hailmesh_types::{Cell, Duration, Resolution};
 use hailmesh_wire::{AcceptMode, DriverOffer, RideState, Signed};
 
 use crate::deciding::{agree, person, shown};
@@ -64,6 +67,33 @@ fn a_car_that_proves_far_within_its_cell_makes_the_rider_ask_a_nearer_one_at_onc
     agree(&mut world, far, rider);
     assert!(world.run_until(2_000, |world| shown(world, near).is_some()));
     assert_eq!(world.last_state(rider), Some(RideState::EnRoute));
+}
+
+/// Streets in which it takes this much longer to leave the outer parts of the coarse cell.
+struct Detour(Duration);
+
+impl TravelTime for Detour {
+    fn drive(&self, from: Spot, to: Spot) -> Duration {
+        let from_middle_m = from.centre().distance_m(north(0.0).parse().unwrap());
+        let detour = if (200.0..500.0).contains(&from_middle_m) { self.0 } else { Duration::ZERO };
+        StraightLine { speed_kmh: 20 }.drive(from, to).saturating_add(detour)
+    }
+}
+
+#[test]
+fn a_hidden_car_is_compared_by_its_whole_cell_and_not_by_the_middle() {
+    for (detour, is_shown_car_asked) in [(Duration::from_mins(6), true), (Duration::ZERO, false)] {
+        let mut world = World::of(46);
+        let hiding = world.driver_with(&north(-400.0), |config| config.hide_start = true, |_| {});
+        let showing = world.driver(&north(900.0));
+        let rider = world.rider();
+        world.hosts[rider].market.as_mut().unwrap().set_travel_time(Arc::new(Detour(detour)));
+        world.run(30_000);
+        world.ask(rider, RideOrder { change_car: false, ..ride_request(&north(0.0), THERE) });
+        world.run(10_000);
+        let has_ride = [showing, hiding].map(|car| world.last_ride(car).is_some());
+        assert_eq!(has_ride, [is_shown_car_asked, !is_shown_car_asked], "{detour:?}");
+    }
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! What is booked: the two kinds of offer, and what the book keeps with one.
 
-use hailmesh_types::{Cell, Duration, PublicKey, Role, StatementId, Timestamp};
+use hailmesh_types::{Cell, Duration, PublicKey, Resolution, Role, StatementId, Timestamp};
 use hailmesh_wire::{Body, DriverOffer, RiderOffer, ShiftCert, Signed, Verified};
 
 use super::entries::{EntryId, Posted};
@@ -151,6 +151,11 @@ impl BookedDriver {
     #[must_use]
     pub fn is_free(&self) -> bool {
         self.free_at().is_none()
+    }
+
+    /// Whether the car is free and shows only a coarse cell, as where its shift began (P14.9).
+    pub(crate) fn is_hidden(&self) -> bool {
+        self.cell().resolution() < Resolution::DRIVER && self.is_free()
     }
 }
 

@@ -141,14 +141,26 @@ impl Estimator {
         pickup: GeoPoint,
         context: &Context,
     ) -> Option<[Duration; 2]> {
-        let finer = Resolution::new(from.resolution().get() + 1)
-            .ok()
-            .filter(|_| from.resolution() <= START_RESOLUTION)?;
-        let parts = Cell::at(from.centre(), finer).disk(1).into_iter().chain([from]);
+        let parts = parts_of_coarse(from)?.into_iter().chain([from]);
         let drives = parts.map(|part| self.drive_by(class, Spot::Cell(part), Spot::Point(pickup), context));
         let (least, most) = drives.minmax().into_option()?;
         let is_inside = from.centre().distance_m(pickup) <= from.radius_m();
         Some([if is_inside { Duration::ZERO } else { least }, most])
+    }
+
+    /// The mean of the drives from the parts of a cell that hides minutes.
+    pub(crate) fn mean_drive(
+        &self,
+        class: Class,
+        from: Cell,
+        pickup: GeoPoint,
+        context: &Context,
+    ) -> Option<Duration> {
+        let parts = parts_of_coarse(from)?;
+        let drive_ms =
+            |part: &Cell| self.drive_by(class, Spot::Cell(*part), Spot::Point(pickup), context).as_millis();
+        let sum_ms: u32 = parts.iter().map(drive_ms).sum();
+        Some(Duration::from_millis(sum_ms / u32::try_from(parts.len()).ok()?))
     }
 
     /// The block of a place: of its fine cell and the six around it, the one with the shortest drive there and back
@@ -305,6 +317,12 @@ impl Estimator {
             self.town_eta_correction.note(driver.key(), pace);
         }
     }
+}
+
+/// The seven cells of the next resolution that make up a cell, if that is as coarse as a hidden start.
+fn parts_of_coarse(cell: Cell) -> Option<Vec<Cell>> {
+    let finer = Resolution::new(cell.resolution().get() + 1).ok()?;
+    (cell.resolution() <= START_RESOLUTION).then(|| Cell::at(cell.centre(), finer).disk(1))
 }
 
 /// Whether a ride over these places is longer than `dist_m` by every map (P9.8).

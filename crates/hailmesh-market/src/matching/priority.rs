@@ -10,7 +10,7 @@ use super::TOLD_DRIVE_STEP;
 const BASE_DRIVE: Duration = Duration::from_secs(30);
 /// A rider who can spare less time than this may get no later car, so its drive weighs up to so many percent less.
 const SPARE_TIME_MAX: Duration = Duration::from_mins(15);
-const URGENT_RELIEF_PERCENT: u64 = 30;
+const URGENT_RELIEF_PERCENT: u64 = 40;
 /// The weight of the drive to a rider who changes its car, percent. That frees another car.
 const CHANGE_WEIGHT_PERCENT: u64 = 70;
 /// A driver believes a weighted drive down to this part of its own estimate, less what a cell hides.

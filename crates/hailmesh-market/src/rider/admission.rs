@@ -31,8 +31,8 @@ const BUSY_CAR_PENALTY_MIN: Duration = Duration::from_mins(1);
 /// P34.5: a car with a passenger must still be in time if its wait grows by this part.
 const BUSY_CAR_DELAY_DIVISOR: u32 = 4;
 
-/// Cars, each with its shortest and its expected drive.
-type Found = Vec<(Candidate<DriverOffer>, [Duration; 2])>;
+/// Cars, each with its shortest drive, its expected one, and the one by which it is compared.
+type Found = Vec<(Candidate<DriverOffer>, [Duration; 3])>;
 
 impl Evaluation<'_> {
     /// The admitted cars. While there is none, the rider asks for less.
@@ -69,8 +69,9 @@ impl Evaluation<'_> {
             Some((fare, old)) if fare.currency == old.currency && fare.amount > old.amount => Some(old),
             _ => fare,
         };
-        let ranked = cars.into_iter().map(|(car, [least_drive, drive])| Ranked {
+        let ranked = cars.into_iter().map(|(car, [least_drive, drive, compared_drive])| Ranked {
             drive,
+            compared_drive,
             least_drive,
             penalty: busy_car_penalty(&car.booked, drive, self.now),
             is_connected: self.shared.peers.is_connected(&car.booked.key().to_peer_key()),
@@ -155,9 +156,11 @@ impl Evaluation<'_> {
         let report = search_drivers(shared.offers.book(), now, &query);
         // Candidates come in the order in which they were examined.
         let mut examined = examined.into_inner().into_iter();
+        let mut compared_drive = estimates.comparison(shared);
         let cars = report.candidates.into_iter().filter_map(|car| {
-            let (_, drives) = examined.find(|(key, _)| key == car.booked.key())?;
-            Some((car, drives))
+            let (_, [least, drive]) = examined.find(|(key, _)| key == car.booked.key())?;
+            let compared = compared_drive(&car.booked, drive);
+            Some((car, [least, drive, compared]))
         });
         (cars.collect(), report.explain)
     }

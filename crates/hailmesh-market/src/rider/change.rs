@@ -93,11 +93,9 @@ impl Change<'_> {
         let is_trusted =
             (other.booked.level >= level || car.is_failing()) && !self.experience.standings.is_poor(now, key);
         let is_hidden = other.booked.cell().resolution() < Resolution::DRIVER && !car.is_failing();
-        car.is_beaten_by(other.drive.saturating_add(if is_hidden {
-            HIDDEN_CAR_DOUBT
-        } else {
-            Duration::ZERO
-        })) && *key != agreed.counterparty()
+        let doubted = other.drive.max(other.compared_drive).saturating_add(HIDDEN_CAR_DOUBT);
+        car.is_beaten_by(if is_hidden { doubted } else { other.drive })
+            && *key != agreed.counterparty()
             && is_trusted
             && has_time()
             && self.cost_by_rule(other).is_none_or(|most| other.cost() <= most)

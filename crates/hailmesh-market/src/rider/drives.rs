@@ -39,6 +39,8 @@ const DOUBTED_FLOOR_FACTOR: u32 = 3;
 const NEARER_MARGINS_MAX: f64 = 5.0;
 /// Distance from a cell to the pickup within which a car may stand at the pickup, whatever the roads, metres.
 const ADJACENT_M: f64 = 75.0;
+/// How much nearer than the mean of its cell a hidden car ranks. Its first ride reveals it, which helps later riders.
+const HIDDEN_CAR_HEAD_START: Duration = Duration::from_secs(20);
 /// Maximum number of cells for which the shortest drive is kept.
 const FLOORS_MAX: usize = 1_024;
 
@@ -94,6 +96,25 @@ impl Drives {
     pub(super) fn of(&self, shared: RidesView<'_>, car: &BookedDriver) -> [Duration; 2] {
         self.of_free(shared.context, shared.estimator, car)
             .map(|drive| drive.saturating_add(busy_time(car.offer.body(), shared.context.now())))
+    }
+
+    /// Gives the drive by which a car with an expected one is compared with others. The middle of a hidden car's cell may
+    /// be beside the pickup while most of the cell is minutes away. A driver who decides names the true drive in
+    /// the ACCEPT, so a wrong guess about that car costs no change.
+    pub(super) fn comparison(
+        &self,
+        shared: RidesView<'_>,
+    ) -> impl FnMut(&BookedDriver, Duration) -> Duration {
+        let mut means = BTreeMap::new();
+        move |car, expected| {
+            if !car.is_hidden() || car.decides() || self.told(car).is_some() {
+                return expected;
+            }
+            let mean = means.entry(car.cell()).or_insert_with(|| {
+                shared.estimator.mean_drive(self.class, car.cell(), *self.pickup.expose(), shared.context)
+            });
+            mean.map_or(expected, |mean| mean.saturating_sub(HIDDEN_CAR_HEAD_START))
+        }
     }
 
     /// Whether a car's expected drive surely exceeds a time.

@@ -29,6 +29,7 @@ impl Search {
             return;
         }
         let [_, expected] = self.drives.of(shared, &asked.offer);
+        let compared = self.drives.comparison(shared)(&asked.offer, expected);
         let drive = expected.clamp(accept.eta.saturating_sub(ETA_STEP), accept.eta);
         self.drives.note_told(
             *asked.offer.key(),
@@ -39,7 +40,7 @@ impl Search {
         // A preference of zero marks the user's own choice.
         if asked.preference > 0 {
             let [_, believed] = self.drives.of(shared, &asked.offer);
-            let longer_ms = i64::from(believed.as_millis()) - i64::from(expected.as_millis());
+            let longer_ms = i64::from(believed.as_millis()) - i64::from(compared.as_millis());
             asked.preference = asked.preference.saturating_add_signed(longer_ms);
         }
     }

@@ -37,6 +37,8 @@ pub(super) struct Ranked {
     pub(super) booked: BookedDriver,
     /// Expected drive to the pickup.
     pub(super) drive: Duration,
+    /// The drive by which the car is compared with others. It differs from the expected one only for a hidden car.
+    pub(super) compared_drive: Duration,
     /// The shortest drive that the car may yet tell (P5.20). For a car that will tell none, the expected one.
     pub(super) least_drive: Duration,
     /// How much worse the car ranks because it has a passenger.
@@ -63,7 +65,7 @@ impl Ranked {
     /// What the rider spends on this car, time and money together, milliseconds.
     pub(super) fn cost(&self) -> u64 {
         self.fare_ms
-            .saturating_add(self.drive.saturating_add(self.penalty).as_millis().into())
+            .saturating_add(self.compared_drive.saturating_add(self.penalty).as_millis().into())
             .saturating_add_signed(self.rule_ms)
     }
 

@@ -11,8 +11,8 @@ impl Planner<'_, '_> {
         let Self { search, cars, now, .. } = *self;
         let Some(limit) = cars.change_limit else { return Ok(()) };
         let has_room = search.asks.len() < ASKS_MAX && search.asks.values().all(|asked| asked.is_queued);
-        let nearest = cars.ranked.iter().filter(|car| has_room && car.due <= now).min_by_key(|car| car.drive);
-        if let Some(car) = nearest {
+        let due = cars.ranked.iter().filter(|car| has_room && car.due <= now);
+        if let Some(car) = due.min_by_key(|car| car.compared_drive) {
             self.link.room = self.link.spare_room;
             self.fit_window()?;
             self.ask(Question::Request { limit: Some(limit) }, car);

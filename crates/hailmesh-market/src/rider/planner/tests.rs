@@ -69,6 +69,7 @@ fn car(minutes: u8, accept_mode: AcceptMode) -> Ranked {
             repeats: false,
         },
         drive,
+        compared_drive: drive,
         least_drive: drive,
         penalty: Duration::ZERO,
         fare: None,

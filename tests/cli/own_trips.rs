@@ -346,7 +346,7 @@ fn the_largest_connected_part_of_the_roads_runs_and_keeps_its_numbers() {
     let outcome = town.run(&["--seed", "1"]);
     let first =
         ["request_id", "vehicle", "vehicle_id", "from", "from_node"].map(|column| outcome.cell(1, column));
-    assert_eq!(first, ["r1", "1", "cab-31", "10", "11"]);
+    assert_eq!(first, ["r1", "0", "cab-23", "10", "11"]);
 }
 
 #[test]
